@@ -119,6 +119,7 @@ abstract class Orchestrator implements Loop {
                 && (before == null
                         || !before.getSpecVersion().equals(after.getSpecVersion())
                         || !before.getJobStatus().equals(after.getJobStatus())
+                        || (before.hasEndpoint() && !before.getEndpoint().equals(after.getEndpoint()))
                         || !before.getSpec().equals(after.getSpec()))) {
             servicesToReconcile.add(after.getId());
         }

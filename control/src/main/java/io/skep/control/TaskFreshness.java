@@ -2,6 +2,7 @@ package io.skep.control;
 
 import io.skep.store.ClusterState;
 import io.skep.wire.ContainerSpec;
+import io.skep.wire.Endpoint;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -20,6 +21,9 @@ public final class TaskFreshness {
      *     replacement as long as that node fits
      */
     public static boolean isDirty(Service service, Task task, @Nullable Node node) {
+        if (servesElsewhere(service, task)) {
+            return true;
+        }
         if (service.hasSpecVersion()
                 && task.hasSpecVersion()
                 && service.getSpecVersion().equals(task.getSpecVersion())) {
@@ -48,6 +52,23 @@ public final class TaskFreshness {
     /** Returns whether a task must be replaced, by the node that it has now. */
     public static boolean isDirty(ClusterState state, Service service, Task task) {
         return isDirty(service, task, state.nodes().get(task.getNodeId()));
+    }
+
+    /**
+     * Returns whether a task has ports or addresses that its service gave up, and did not get back at a rollback
+     * because another one had them by then.
+     */
+    private static boolean servesElsewhere(Service service, Task task) {
+        Endpoint now = service.getEndpoint();
+        Endpoint then = task.getEndpoint();
+        if (!task.hasEndpoint() || now.equals(then) || !now.getSpec().equals(then.getSpec())) {
+            return false;
+        }
+        return !now.getPortsList().equals(then.getPortsList())
+                || then.getVirtualIpsList().stream()
+                        .anyMatch(old -> now.getVirtualIpsList().stream()
+                                .anyMatch(address ->
+                                        address.getNetworkId().equals(old.getNetworkId()) && !address.equals(old)));
     }
 
     /** Returns the spec that the service asks for, with the pull options of a task that has its image already. */

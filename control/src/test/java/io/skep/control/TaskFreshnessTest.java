@@ -52,6 +52,21 @@ class TaskFreshnessTest {
     }
 
     @Test
+    void aPortOrAddressThatTheServiceHasNoMoreIsDirty() {
+        service.getEndpointBuilder().addPortsBuilder().setPublishedPort(30_000);
+        service.getEndpointBuilder().addVirtualIpsBuilder().setNetworkId("net").setAddr("10.0.0.2/24");
+        task.setEndpoint(service.getEndpoint());
+        assertThat(dirty()).isFalse();
+
+        service.getEndpointBuilder().getPortsBuilder(0).setPublishedPort(30_001);
+        assertThat(dirty()).isTrue();
+
+        task.setEndpoint(service.getEndpoint());
+        service.getEndpointBuilder().getVirtualIpsBuilder(0).setAddr("10.0.0.3/24");
+        assertThat(dirty()).isTrue();
+    }
+
+    @Test
     void anotherPortIsDirty() {
         service.setSpecVersion(version(8))
                 .getSpecBuilder()

@@ -73,6 +73,9 @@ final class Membership {
         List<ByteString> news(int bytesMax, int overheadBytes, int sendingsMax);
 
         boolean hasNews();
+
+        /** Returns what goes to a node along with a ping; may be empty. */
+        ByteString withPing(Node node);
     }
 
     /** A ping that waits for its answer. */
@@ -332,6 +335,10 @@ final class Membership {
         if (node.state == State.SUSPECT) {
             // So that it can object.
             messages.add(bytes(new Suspect(node.incarnation, node.name, self.name)));
+        }
+        ByteString more = above.withPing(node);
+        if (!more.isEmpty()) {
+            messages.add(bytes(new User(more)));
         }
         transport.datagram(node.address, MessageCodec.compound(messages));
         int[] asked = {0};

@@ -2,6 +2,7 @@ package io.skep.gossip;
 
 import com.google.protobuf.ByteString;
 import io.skep.gossip.wire.BulkSyncMessage;
+import io.skep.gossip.wire.Checksums;
 import io.skep.gossip.wire.CompoundMessage;
 import io.skep.gossip.wire.GossipMessage;
 import io.skep.gossip.wire.MessageType;
@@ -76,6 +77,10 @@ final class NetworkMessages {
 
     static ByteString of(Noted noted) {
         return message(MessageType.NOTED, noted.toByteString());
+    }
+
+    static ByteString of(Checksums checksums) {
+        return message(MessageType.CHECKSUMS, checksums.toByteString());
     }
 
     static ByteString compound(List<ByteString> messages) {

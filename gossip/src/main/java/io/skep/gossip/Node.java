@@ -43,4 +43,9 @@ final class Node {
     NodeState describe() {
         return new NodeState(name, address, meta, incarnation, state, versions);
     }
+
+    /** Whether it runs Skep: engines of Docker say nothing of themselves. */
+    boolean isSkep() {
+        return !meta.isEmpty();
+    }
 }

@@ -10,6 +10,7 @@ import io.skep.gossip.Message.User;
 import io.skep.gossip.Peer.Attachment;
 import io.skep.gossip.Peer.Presence;
 import io.skep.gossip.wire.BulkSyncMessage;
+import io.skep.gossip.wire.Checksums;
 import io.skep.gossip.wire.CompoundMessage;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.gossip.wire.GossipMessage;
@@ -44,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * <p>An entry is held only while its owner is there and takes part in the network: when that ends, so does the entry,
  * without a word from anybody. A deleted entry is remembered for half an hour, so that it does not come back from a
  * node that missed its end. What others say of this node's own entries is corrected.
+ *
+ * <p>News may be lost for good, behind a cable that is out for a moment. So nodes of Skep send checksums of their
+ * networks with the ping of each second, and exchange all entries as soon as these differ, and not while they agree.
  */
 final class Tables implements Membership.Above {
     /** Bytes of a value that still reach others. */
@@ -78,6 +82,9 @@ final class Tables implements Membership.Above {
     /** Until then all nodes have heard of one that is new, and of its networks. */
     private static final int KNOWN_MILLIS = 2000;
 
+    /** How many checksums fit into a datagram beside a ping. */
+    private static final int CHECKSUMS_MAX = 24;
+
     private static final int BULK_NEWS_MAX = 500;
     private static final int DEPTH_MAX = 4;
 
@@ -103,8 +110,19 @@ final class Tables implements Membership.Above {
         private final Timers.Pulse gossip = timers.new Pulse(() -> gossip(this));
         private long gossipedMillis;
 
+        /** Whether the latest checksum of another node since the last regular exchange was the own one. */
+        private boolean agreed;
+
+        /** Until then a difference leads to no further exchange. */
+        private long repairingMillis;
+
         private Network(String id) {
             this.id = id;
+        }
+
+        /** Whether it takes part, and has no news that others may just not have heard yet. */
+        private boolean isSettled() {
+            return attached && news.size() == 0;
         }
 
         /** There is news to tell. */
@@ -355,6 +373,40 @@ final class Tables implements Membership.Above {
         return nodeNews.size() + networkNews.size() > 0;
     }
 
+    @Override
+    public ByteString withPing(Node node) {
+        List<Network> settled = new ArrayList<>(networks.values());
+        settled.removeIf(network -> !network.isSettled());
+        if (!node.isSkep() || settled.isEmpty()) {
+            return ByteString.EMPTY;
+        }
+        Checksums.Builder checksums = Checksums.newBuilder().setNodeName(self);
+        for (Network network : Membership.pick(settled, CHECKSUMS_MAX, random)) {
+            checksums.putNetworks(network.id, Held.checksum(network.entries));
+        }
+        return NetworkMessages.of(checksums.build());
+    }
+
+    private void compare(Checksums theirs) {
+        Peer peer = peers.get(theirs.getNodeName());
+        if (peer == null || peer.presence != Presence.ACTIVE) {
+            return;
+        }
+        theirs.getNetworksMap().forEach((id, checksum) -> {
+            Network network = networks.get(id);
+            if (network == null || !network.isSettled()) {
+                return;
+            }
+            network.agreed = peer.takesPart(id) && checksum == Held.checksum(network.entries);
+            if (!network.agreed && timers.now() >= network.repairingMillis) {
+                // A difference may last, as while nodes disagree on who is dead: at most 1,000 entries a second then.
+                network.repairingMillis = timers.now() + network.entries.size();
+                peer.missed = true;
+                heal.within(0);
+            }
+        });
+    }
+
     private void message(ByteString body, boolean bulk, int depth) {
         if (depth > DEPTH_MAX) {
             throw new MalformedMessageException("messages are nested too deep");
@@ -385,6 +437,7 @@ final class Tables implements Membership.Above {
                         message(part.getPayload(), bulk, depth + 1);
                     }
                 }
+                case CHECKSUMS -> compare(Checksums.parseFrom(data));
                 case NOTED -> {
                     Noted noted = Noted.parseFrom(data);
                     listener.noted(noted.getNetworkId(), noted.getKey(), noted.getNodeName());
@@ -605,10 +658,13 @@ final class Tables implements Membership.Above {
             // Who was asked and did not answer: that must not keep news back for ever.
             network.synced = true;
             for (Peer peer : pick(taking(network.id), 1)) {
-                List<String> common = common(peer);
-                done.addAll(common);
-                sync(peer, common, true);
+                if (!network.agreed || !peer.node.isSkep()) {
+                    List<String> common = common(peer);
+                    done.addAll(common);
+                    sync(peer, common, true);
+                }
             }
+            network.agreed = false;
         }
     }
 
@@ -738,8 +794,7 @@ final class Tables implements Membership.Above {
 
     /** Engines drop what they hear too early, and would miss it until the next regular exchange. */
     private void affirm() {
-        for (Peer peer :
-                pick(where(peer -> peer.node.meta.isEmpty() && !common(peer).isEmpty()), AFFIRM_NODES)) {
+        for (Peer peer : pick(where(peer -> !peer.node.isSkep() && !common(peer).isEmpty()), AFFIRM_NODES)) {
             sync(peer, common(peer), true);
         }
     }

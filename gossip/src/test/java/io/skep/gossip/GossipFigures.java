@@ -25,6 +25,7 @@ final class GossipFigures {
     private static final String NETWORK = "0123456789abcdefghijklmno";
     private static final int PORT = 17_946;
     private static final int ENTRIES_EACH = 10;
+    private static final int JOINING_AT_ONCE = 10;
     private static final long PAUSE_NANOS = 200_000_000;
 
     private GossipFigures() {}
@@ -37,10 +38,13 @@ final class GossipFigures {
         long before = usedBytes();
         for (int i = 0; i < count; i++) {
             start(nodes, i, heard);
+            // Hundreds that join at once are more than one machine can do for them.
+            while ((i % JOINING_AT_ONCE == 0 || i == count - 1) && heard.get() < (i + 1) * i * ENTRIES_EACH) {
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
         }
-        while (heard.get() < count * (count - 1) * ENTRIES_EACH) {
-            LockSupport.parkNanos(PAUSE_NANOS);
-        }
+        // News is passed on for a while after all have heard it.
+        Thread.sleep(TimeUnit.SECONDS.toMillis(seconds / 2));
         long memory = usedBytes() - before;
         long begun = usedNanos();
         Thread.sleep(TimeUnit.SECONDS.toMillis(seconds));
@@ -52,7 +56,8 @@ final class GossipFigures {
     }
 
     private static void start(List<GossipNode> nodes, int number, AtomicInteger heard) throws Exception {
-        InetAddress address = InetAddress.getByAddress(new byte[] {127, 78, 0, (byte) (number + 1)});
+        InetAddress address =
+                InetAddress.getByAddress(new byte[] {127, 78, (byte) ((number + 1) >> 8), (byte) (number + 1)});
         GossipNode node =
                 new GossipNode("node" + number, new InetSocketAddress(address, PORT), address, new Counting(heard));
         nodes.add(node);

@@ -359,6 +359,27 @@ class GossipSimulationTest {
         }
     }
 
+    /** Among 500 nodes, as bin/network-soak has them, a few miss a piece of news and find that out by checksums. */
+    @Test
+    void aHundredChangesReachAllNodesInSpiteOfLoss() {
+        World world = new World(11);
+        for (int i = 0; i < Integer.getInteger("skep.soak.nodes", 40); i++) {
+            world.start(i, null).join("net-a");
+            world.run(10);
+        }
+        world.settle();
+        world.run(10_000);
+        world.loss = 0.05;
+
+        for (int i = 0; i < 100; i++) {
+            world.any().put("net-a", "key" + i, "v");
+            world.run(10);
+        }
+        world.run(Long.getLong("skep.soak.spreadMillis", 1000));
+
+        assertThat(world.wrong()).isEmpty();
+    }
+
     /** The only manager has no seeds, and others do not look for one who is there. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
@@ -380,5 +401,34 @@ class GossipSimulationTest {
         again.put("net-a", again.name, "v");
         world.run(5000);
         assertThat(world.wrong()).isEmpty();
+    }
+
+    /** A short cut loses news though nobody is missed; after a longer one some have given others up, or all have. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 4, 6, 9, 15, 25, 60, 600})
+    void whatChangedBehindACutIsKnownWithinSecondsOfItsEnd(int cutSeconds) {
+        for (int seed = 0; seed < 10; seed++) {
+            World world = new World(seed);
+            for (int i = 0; i < 3 + seed % 4; i++) {
+                Host host = world.start(i, null);
+                host.join("net-a");
+                host.put("net-a", host.name, "v");
+            }
+            world.settle();
+            world.run(70_000);
+
+            world.cut = true;
+            for (Host host : world.living()) {
+                host.remove("net-a/" + host.name);
+                host.put("net-a", host.name + "-new", "v");
+                host.join("net-b");
+                host.put("net-b", host.name, "v");
+            }
+            world.run(1000L * cutSeconds);
+            world.cut = false;
+            world.run(8000);
+
+            assertThat(world.wrong()).as("seed %d", seed).isEmpty();
+        }
     }
 }

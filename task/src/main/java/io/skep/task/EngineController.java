@@ -209,7 +209,12 @@ final class EngineController implements Controller {
             found.start();
         }
         awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state));
-        if (isUnhealthy(found.record().getState())) {
+        ContainerState started = found.record().getState();
+        // Were it called running for a moment, an update that starts first would stop the task before it.
+        if (started.hasHealth() && !isRunning(started) && started.getExitCode() != 0) {
+            throw TaskFailure.exited(started.getExitCode(), started.getError());
+        }
+        if (isUnhealthy(started)) {
             stop(found, "", grace());
             throw TaskFailure.exited(found.record().getState().getExitCode(), UNHEALTHY);
         }

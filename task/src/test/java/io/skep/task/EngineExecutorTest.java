@@ -324,6 +324,18 @@ final class EngineExecutorTest {
                 .contains("task: non-zero exit (137): dockerexec: unhealthy container");
     }
 
+    @Test
+    void aTaskThatFailsBeforeItIsHealthyIsNeverSaidToRun() throws Exception {
+        ContainerSpec.Builder spec = ContainerSpec.newBuilder()
+                .setHealthcheck(HealthConfig.newBuilder().addTest("CMD").addTest("false"));
+        worker.assign(task("early", spec, "sh", "-c", "exit 3"), TaskState.RUNNING);
+
+        List<TaskStatus> told = until(TaskState.FAILED);
+
+        assertThat(told).extracting(TaskStatus::getState).doesNotContain(TaskState.RUNNING);
+        assertThat(told.getLast().getErr()).contains("task: non-zero exit (3)");
+    }
+
     /** Takes the lines of logs. */
     private static final class Lines implements LogSink {
         final BlockingQueue<LogMessage> lines = new LinkedBlockingQueue<>();

@@ -138,6 +138,12 @@ public final class ClusterState {
         if (ids == null) {
             return List.of();
         }
+        if (!tasks.isWhole()) {
+            return ids.values().stream()
+                    .map(tasks::get)
+                    .filter(Objects::nonNull)
+                    .toList();
+        }
         return new AbstractCollection<>() {
             @Override
             public int size() {
@@ -196,22 +202,19 @@ public final class ClusterState {
 
     /** Returns what a viewer sees of this state. */
     public ClusterState seenBy(View view) {
-        ClusterState seen = this;
-        for (Kind<?> kind : Kind.ALL) {
-            seen = seen.with(kind, view, this);
-        }
-        return seen;
-    }
-
-    private <T extends Message> ClusterState with(Kind<T> kind, View view, ClusterState whole) {
-        ClusterState seen = this;
-        for (T object : whole.table(kind).values()) {
-            T shown = view.shown(kind, object);
-            if (!Objects.equals(shown, object)) {
-                seen = seen.with(kind, kind.id(object), shown);
-            }
-        }
-        return seen;
+        return new ClusterState(
+                version,
+                clusters.seenBy(view),
+                nodes.seenBy(view),
+                services.seenBy(view),
+                tasks.seenBy(view),
+                networks.seenBy(view),
+                secrets.seenBy(view),
+                configs.seenBy(view),
+                registryImages.seenBy(view),
+                tasksByService,
+                tasksByNode,
+                outcomes);
     }
 
     /** Returns this state with one object written (object given) or removed (null), and the same version. */

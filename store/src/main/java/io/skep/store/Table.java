@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,39 +18,70 @@ public final class Table<T extends Message> {
     private final HashTrie<T> byId;
     private final HashTrie<String> idByName;
 
-    private Table(Kind<T> kind, HashTrie<T> byId, HashTrie<String> idByName) {
+    /** Asked for each object that is read, so that a viewer pays for what they read and not for what there is. */
+    private final ClusterState.@Nullable View view;
+
+    /** All that the view shows, once somebody has asked; threads that race make equal lists. */
+    private volatile @Nullable List<T> shown;
+
+    private Table(Kind<T> kind, HashTrie<T> byId, HashTrie<String> idByName, ClusterState.@Nullable View view) {
+        this.view = view;
         this.kind = kind;
         this.byId = byId;
         this.idByName = idByName;
     }
 
     static <T extends Message> Table<T> empty(Kind<T> kind) {
-        return new Table<>(kind, HashTrie.empty(), HashTrie.empty());
+        return new Table<>(kind, HashTrie.empty(), HashTrie.empty(), null);
+    }
+
+    Table<T> seenBy(ClusterState.View viewer) {
+        if (view != null) {
+            throw new IllegalStateException("a view of a view would show what the first one hides");
+        }
+        return new Table<>(kind, byId, idByName, viewer);
+    }
+
+    boolean isWhole() {
+        return view == null;
     }
 
     public @Nullable T get(String id) {
-        return byId.get(id);
+        T object = byId.get(id);
+        return object == null || view == null ? object : view.shown(kind, object);
     }
 
     /** Returns the objects in no particular, but in a repeatable order. */
     public Collection<T> values() {
-        return byId.values();
+        ClusterState.View viewer = view;
+        if (viewer == null) {
+            return byId.values();
+        }
+        List<T> known = shown;
+        if (known == null) {
+            known = byId.values().stream()
+                    .map(object -> viewer.shown(kind, object))
+                    .filter(Objects::nonNull)
+                    .toList();
+            shown = known;
+        }
+        return known;
     }
 
     public int size() {
-        return byId.size();
+        return view == null ? byId.size() : values().size();
     }
 
     /** Returns the object of that name; names differ in more than case (SwarmKit, store indexes). */
     public @Nullable T byName(String name) {
         String id = idByName.get(name.toLowerCase(Locale.ROOT));
-        return id == null ? null : byId.get(id);
+        return id == null ? null : get(id);
     }
 
     /** Returns the objects whose id begins so, sorted by id. */
     public List<T> withIdPrefix(String prefix) {
         List<T> found = new ArrayList<>();
-        for (T object : byId.values()) {
+        for (T object : values()) {
             if (kind.id(object).startsWith(prefix)) {
                 found.add(object);
             }
@@ -71,7 +103,7 @@ public final class Table<T extends Message> {
         if (!name.isEmpty() && !id.equals(names.get(name))) {
             names = names.with(name, id);
         }
-        return new Table<>(kind, byId.with(id, object), names);
+        return new Table<>(kind, byId.with(id, object), names, view);
     }
 
     Table<T> without(String id) {
@@ -81,6 +113,6 @@ public final class Table<T extends Message> {
         }
         String name = kind.name(before).toLowerCase(Locale.ROOT);
         HashTrie<String> names = id.equals(idByName.get(name)) ? idByName.without(name) : idByName;
-        return new Table<>(kind, byId.without(id), names);
+        return new Table<>(kind, byId.without(id), names, view);
     }
 }

@@ -151,6 +151,16 @@ public final class Rights {
                 .toList());
     }
 
+    /** Returns whether the role over a task may depend on the node that has it. */
+    boolean namesNodes() {
+        for (AccessRule rule : rules) {
+            if (rule.getNodesCount() > 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Returns whether something beside the roles was granted, such as a network of others by its name. */
     boolean allows(String what, String name) {
         return administrator

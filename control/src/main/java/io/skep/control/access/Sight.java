@@ -19,7 +19,9 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,24 +34,15 @@ import org.jspecify.annotations.Nullable;
 public final class Sight implements ClusterState.View {
     private final ClusterState whole;
     private final Rights rights;
-    private final Set<String> nodes = new HashSet<>();
-    private final Set<String> networks = new HashSet<>();
+
+    /** By the id of the service: all its tasks ask. */
+    private final Map<String, Role> roles = new ConcurrentHashMap<>();
+
+    private @Nullable Set<String> networks;
 
     private Sight(ClusterState whole, Rights rights) {
         this.whole = whole;
         this.rights = rights;
-        for (Service service : whole.services().values()) {
-            if (sees(service.getSpec().getAnnotations())) {
-                addNetworks(service);
-            }
-        }
-        for (Task task : whole.tasks().values()) {
-            if (rights.over(whole, task) != Role.NONE) {
-                nodes.add(task.getNodeId());
-                task.getNetworksList()
-                        .forEach(attached -> networks.add(attached.getNetwork().getId()));
-            }
-        }
     }
 
     /** Returns what a caller with the given rights sees of a state. */
@@ -57,7 +50,38 @@ public final class Sight implements ClusterState.View {
         return rights.isAdministrator() ? state : state.seenBy(new Sight(state, rights));
     }
 
-    private void addNetworks(Service service) {
+    /** Returns the networks of the services and tasks that the caller sees. */
+    private synchronized Set<String> networks() {
+        if (networks == null) {
+            Set<String> found = new HashSet<>();
+            for (Service service : whole.services().values()) {
+                if (sees(service.getSpec().getAnnotations())) {
+                    addNetworks(service, found);
+                }
+            }
+            for (Task task : whole.tasks().values()) {
+                if (task.getNetworksCount() > 0 && over(task) != Role.NONE) {
+                    task.getNetworksList()
+                            .forEach(attached -> found.add(attached.getNetwork().getId()));
+                }
+            }
+            networks = found;
+        }
+        return networks;
+    }
+
+    private Role over(Task task) {
+        return rights.namesNodes() || whole.services().get(task.getServiceId()) == null
+                ? rights.over(whole, task)
+                : roles.computeIfAbsent(task.getServiceId(), _ -> rights.over(whole, task));
+    }
+
+    private boolean seesNode(Node node) {
+        return rights.over(node) != Role.NONE
+                || whole.tasksOfNode(node.getId()).stream().anyMatch(task -> over(task) != Role.NONE);
+    }
+
+    private static void addNetworks(Service service, Set<String> networks) {
         service.getSpec().getNetworksList().stream()
                 .map(NetworkAttachmentConfig::getTarget)
                 .forEach(networks::add);
@@ -80,7 +104,7 @@ public final class Sight implements ClusterState.View {
                     case Cluster cluster -> withoutKeys(cluster);
                     case Service service -> shown(service);
                     case Task task -> shown(task);
-                    case Node node -> rights.over(node) != Role.NONE || nodes.contains(node.getId()) ? node : null;
+                    case Node node -> seesNode(node) ? node : null;
                     case Network network -> seesNetwork(network) ? network : null;
                     case Secret secret -> shown(secret);
                     case Config config -> shown(config);
@@ -109,7 +133,7 @@ public final class Sight implements ClusterState.View {
     private boolean seesNetwork(Network network) {
         return sees(network.getSpec().getAnnotations())
                 || Stacks.isOfNodes(network)
-                || networks.contains(network.getId())
+                || networks().contains(network.getId())
                 || rights.allowsNetwork(network);
     }
 
@@ -139,7 +163,7 @@ public final class Sight implements ClusterState.View {
     }
 
     private @Nullable Task shown(Task task) {
-        Role role = rights.over(whole, task);
+        Role role = over(task);
         if (role == Role.NONE || rights.showsEnvironment(role, task.getServiceAnnotations())) {
             return role == Role.NONE ? null : task;
         }

@@ -175,12 +175,19 @@ public final class ApiServer implements AutoCloseable {
             followAccess(cluster);
             applyAccess();
             scoped.follow(access);
-            registryPort.follow(
-                    cluster == null ? Registry.getDefaultInstance() : RegistryEndpoints.registry(cluster.local()));
+            registryPort.follow(registry(cluster));
             registryKeeper.follow(cluster);
         } catch (RuntimeException e) {
             LOG.warn("the events of the cluster cannot be followed, trying again", e);
         }
+    }
+
+    private Registry registry(@Nullable ClusterAccess cluster) {
+        if (cluster != null) {
+            return RegistryEndpoints.registry(cluster.local());
+        }
+        RemoteRegistry remote = node.remoteRegistry();
+        return remote == null ? Registry.getDefaultInstance() : remote.settings();
     }
 
     /** On a manager a change of the rules holds for open connections at once; other nodes look every second. */

@@ -59,4 +59,9 @@ final class CallerNode implements SwarmNode {
     public void unlock(String key) {
         node.unlock(key);
     }
+
+    @Override
+    public @Nullable RemoteRegistry remoteRegistry() {
+        return node.remoteRegistry();
+    }
 }

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * Answers managers that ask for the containers of this node, with the same endpoints as on its own sockets, but only
  * those about one container and the list of them; and for parts of its images, and builds for its platform.
  *
- * <p>Who may ask for what was decided on the manager that a user called.
+ * <p>Who may ask for what was decided on the manager that a user called. What other nodes ask of the cluster's registry
+ * comes this way too, and reaches the registry alone.
  */
 public final class ContainerCalls {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerCalls.class);
@@ -27,7 +28,8 @@ public final class ContainerCalls {
     /** Larger pieces are parted, so that the heartbeats of the node on the same connection get between them. */
     static final int PIECE_BYTES_MAX = 64 << 10;
 
-    private final Router router = new Router();
+    private final Router forManagers = new Router();
+    private final EngineGate gate;
 
     /**
      * Makes what answers.
@@ -35,12 +37,12 @@ public final class ContainerCalls {
      * @param engine runs the containers; null on a node without any
      */
     public ContainerCalls(@Nullable Engine engine) {
-        EngineGate gate = new EngineGate(engine);
-        Routes.addContainers(router, gate);
-        new ContainerList(gate).addTo(router);
-        new ImagePartEndpoint(gate).addTo(router);
-        new BuildEndpoints(gate, null).addDoors(router);
-        new RegistryCopyEndpoint(gate).addTo(router);
+        gate = new EngineGate(engine);
+        Routes.addContainers(forManagers, gate);
+        new ContainerList(gate).addTo(forManagers);
+        new ImagePartEndpoint(gate).addTo(forManagers);
+        new BuildEndpoints(gate, null).addDoors(forManagers);
+        new RegistryCopyEndpoint(gate).addTo(forManagers);
     }
 
     /**
@@ -48,14 +50,15 @@ public final class ContainerCalls {
      *
      * @param callId of the call that waits
      */
-    public void answer(String callId, BlockingClientCall<NodeAnswer, NodeRequest> call) {
+    public void answer(SwarmNode self, String callId, BlockingClientCall<NodeAnswer, NodeRequest> call) {
         NodeMessages<NodeAnswer, NodeRequest> messages = new NodeMessages<>(call);
         try {
             messages.write(NodeAnswer.newBuilder().setCallId(callId).build());
             NodeRequest first = messages.read();
             if (first != null) {
                 NodeInput input = new NodeInput(messages, first);
-                answer(first, input, messages);
+                String client = first.getRegistryClientId();
+                answer(client.isEmpty() ? forManagers : Routes.registryFor(client, self, gate), first, input, messages);
                 messages.write(NodeAnswer.newBuilder().setEnd(true).build());
                 messages.end();
                 // To hang up here would cut off what is on its way.
@@ -70,7 +73,8 @@ public final class ContainerCalls {
         }
     }
 
-    private void answer(NodeRequest first, NodeInput input, NodeMessages<NodeAnswer, NodeRequest> messages)
+    private static void answer(
+            Router router, NodeRequest first, NodeInput input, NodeMessages<NodeAnswer, NodeRequest> messages)
             throws IOException, InterruptedException {
         String method = first.getMethod();
         HttpHeaders headers = new DefaultHttpHeaders();

@@ -25,7 +25,7 @@ final class RegistryCopyEndpoint {
 
     private Reply copy(Call call) throws InterruptedException {
         try {
-            engine.engine().images().registry().fetch(call.query("repository"), call.query("digest"));
+            engine.engine().images().registry().fetch(call.query("repository"), call.query("digest"), false);
             return Reply.empty(200);
         } catch (IOException e) {
             throw new ApiException(500, String.valueOf(e.getMessage()));

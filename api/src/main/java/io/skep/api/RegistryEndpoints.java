@@ -7,14 +7,12 @@ import io.skep.common.MediaTypes;
 import io.skep.control.CommandException;
 import io.skep.control.access.RegistryNames;
 import io.skep.image.RegistryStore;
+import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.Reference;
+import io.skep.image.oci.Repository;
 import io.skep.store.ClusterState;
-import io.skep.store.Kind;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
-import io.skep.wire.RegistryImageIds;
-import io.skep.wire.RegistryImages;
-import io.skep.wire.UpdateRegistry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -23,7 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -53,14 +50,16 @@ final class RegistryEndpoints {
     private final Gate gate;
     private final EngineGate engine;
     private final RegistryPeers peers;
-    private final Predicate<String> open;
+    private final RegistryRights rights;
+    private final PullThrough pullThrough;
 
-    /** @param open whether the caller may have what is in a repository, and change it */
-    RegistryEndpoints(Gate gate, EngineGate engine, RegistryPeers peers, Predicate<String> open) {
-        this.gate = gate;
+    /** @param seen this node as the client has it */
+    RegistryEndpoints(SwarmNode node, SwarmNode seen, EngineGate engine, RegistryRights rights) {
+        this.gate = new Gate(seen);
         this.engine = engine;
-        this.peers = peers;
-        this.open = open;
+        this.peers = new RegistryPeers(node);
+        this.rights = rights;
+        this.pullThrough = new PullThrough(new Gate(node), engine);
     }
 
     void addTo(Router router) {
@@ -121,7 +120,7 @@ final class RegistryEndpoints {
         }
     }
 
-    private static Reply error(int status, String code, String message) {
+    static Reply error(int status, String code, String message) {
         byte[] body = JsonOut.object(out -> out.array("errors", List.of(message), (item, text) -> {
             item.text("code", code);
             item.text("message", text);
@@ -145,16 +144,19 @@ final class RegistryEndpoints {
     }
 
     /** Returns the newest state; where most managers are lost, what is known here is still good for reading. */
-    private ClusterState state() {
-        ClusterState state;
+    static ClusterState newest(Gate gate) {
         try {
-            state = gate.cluster().read();
+            return gate.cluster().read();
         } catch (CommandException e) {
             if (e.code() != CommandException.Code.UNAVAILABLE) {
                 throw e;
             }
-            state = gate.cluster().local();
+            return gate.cluster().local();
         }
+    }
+
+    private ClusterState state() {
+        ClusterState state = newest(gate);
         if (!registry(state).getEnabled()) {
             throw new RefusedException(
                     404, "UNSUPPORTED", "the cluster has no registry: an administrator says \"skep registry up\"");
@@ -169,19 +171,22 @@ final class RegistryEndpoints {
     }
 
     private String repository(Call call) {
-        return repository(call.path("name"));
-    }
-
-    private String repository(String name) {
+        String name = call.path("name");
         if (name.length() > REPOSITORY_LENGTH_MAX || !REPOSITORY.matcher(name).matches()) {
             throw new RefusedException(400, "NAME_INVALID", "\"" + name + "\" is no name of a repository");
         }
-        if (!open.test(name)) {
+        boolean change = !call.method().equals("GET") && !call.method().equals("HEAD");
+        // Copies are fetched without a password, so they are no secret.
+        boolean copy = pullThrough.upstream(gate.cluster().local(), name).isPresent();
+        Optional<String> refusal = copy && !change ? Optional.empty() : rights.refusal(name, change);
+        if (refusal.isPresent()) {
+            throw new RefusedException(403, "DENIED", refusal.get());
+        }
+        if (copy && change && !call.method().equals("DELETE")) {
             throw new RefusedException(
                     403,
                     "DENIED",
-                    "the repository " + name
-                            + " is outside of what you operate; those of the stack shop begin with shop/");
+                    "the repository " + name + " holds copies from a registry outside: push under another name");
         }
         return name;
     }
@@ -232,7 +237,8 @@ final class RegistryEndpoints {
     private Reply catalog(Call call) {
         List<String> names = state().registryImages().values().stream()
                 .map(image -> RegistryNames.repository(image.getId()))
-                .filter(open)
+                .distinct()
+                .filter(rights::mayRead)
                 .toList();
         return page(call, "repositories", names, null);
     }
@@ -298,13 +304,21 @@ final class RegistryEndpoints {
 
     private Reply manifest(Call call) throws IOException, InterruptedException {
         String repository = repository(call);
-        RegistryImage image = find(state(), repository, call.path("reference"));
+        String reference = call.path("reference");
+        ClusterState state = state();
+        Optional<Repository.Document> fresh = pullThrough.manifest(state, repository, reference);
+        if (fresh.isPresent()) {
+            ContentDescriptor content = fresh.get().descriptor();
+            return manifest(content.mediaType(), content.digest(), fresh.get().bytes());
+        }
+        RegistryImage image = find(state, repository, reference);
         byte[] bytes = store().manifest(repository, image.getDigest());
+        return manifest(image.getMediaType(), image.getDigest(), UnsafeByteOperations.unsafeWrap(bytes));
+    }
+
+    private static Reply manifest(String mediaType, String digest, ByteString bytes) {
         return new Reply.Whole(
-                200,
-                image.getMediaType(),
-                UnsafeByteOperations.unsafeWrap(bytes),
-                Map.of(DIGEST, image.getDigest(), "Etag", "\"" + image.getDigest() + "\"", API, "registry/2.0"));
+                200, mediaType, bytes, Map.of(DIGEST, digest, "Etag", "\"" + digest + "\"", API, "registry/2.0"));
     }
 
     private Reply putManifest(Call call) throws IOException, InterruptedException {
@@ -324,25 +338,7 @@ final class RegistryEndpoints {
                     400, "DIGEST_INVALID", "what was sent as " + reference + " has the digest " + digest);
         }
         var _ = peers.copy(repository, digest, COPY_PATIENCE);
-        RegistryImage image = RegistryImage.newBuilder()
-                .setId(RegistryNames.of(repository, digest))
-                .setDigest(digest)
-                .setMediaType(stored.content().mediaType())
-                .setSize(stored.content().size())
-                .setTotalSize(stored.totalBytes())
-                .setSubject(stored.document().subject())
-                .setArtifactType(stored.document().artifactType())
-                .putAllAnnotations(stored.document().annotations())
-                .addAllManifests(stored.document().manifests().stream()
-                        .map(each -> each.digest())
-                        .toList())
-                .build();
-        RegistryImages.Builder images = RegistryImages.newBuilder().addImages(image);
-        if (!reference.equals(digest)) {
-            images.addImages(image.toBuilder().setId(RegistryNames.of(repository, reference)));
-        }
-        gate.execute(
-                command -> command.setUpdateRegistry(UpdateRegistry.newBuilder().setPut(images)));
+        RegistryImage image = RegistryTable.put(gate, repository, reference, stored, false);
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put("Location", "/v2/" + repository + "/manifests/" + digest);
         headers.put(DIGEST, digest);
@@ -355,23 +351,8 @@ final class RegistryEndpoints {
     private Reply removeManifest(Call call) {
         String repository = repository(call);
         ClusterState state = state();
-        remove(gate, state, find(state, repository, call.path("reference")));
+        RegistryTable.remove(gate, state, find(state, repository, call.path("reference")));
         return reply(202, Map.of());
-    }
-
-    /** Removes a tag, or a manifest with all its tags. */
-    static void remove(Gate gate, ClusterState state, RegistryImage image) {
-        RegistryImageIds.Builder ids = RegistryImageIds.newBuilder().addIds(image.getId());
-        if (RegistryNames.isDigest(image.getId())) {
-            String repository = RegistryNames.repository(image.getId());
-            state.table(Kind.REGISTRY_IMAGE).values().stream()
-                    .filter(other -> !RegistryNames.isDigest(other.getId())
-                            && other.getDigest().equals(image.getDigest())
-                            && RegistryNames.repository(other.getId()).equals(repository))
-                    .forEach(other -> ids.addIds(other.getId()));
-        }
-        gate.execute(
-                command -> command.setUpdateRegistry(UpdateRegistry.newBuilder().setRemove(ids)));
     }
 
     private Reply blob(Call call) throws IOException, InterruptedException {
@@ -414,11 +395,11 @@ final class RegistryEndpoints {
                 out -> store().copy(digest, first, count, new BodyOutput(out)));
     }
 
-    /** Passes on what another manager has; how long it is shows at its end. */
+    /** Passes on what another manager has, or a registry outside; how long it is shows at its end. */
     private Reply elsewhere(Call call, String repository, String digest) throws InterruptedException {
         InputStream in;
         try {
-            in = store().open(repository, digest, 0);
+            in = open(repository, digest);
         } catch (IOException e) {
             throw new RefusedException(404, "BLOB_UNKNOWN", String.valueOf(e.getMessage()));
         }
@@ -432,6 +413,18 @@ final class RegistryEndpoints {
                 in.transferTo(new BodyOutput(out));
             }
         });
+    }
+
+    private InputStream open(String repository, String digest) throws IOException, InterruptedException {
+        try {
+            return store().open(repository, digest, 0);
+        } catch (IOException e) {
+            return pullThrough
+                    .upstream(gate.cluster().local(), repository)
+                    .orElseThrow(() -> e)
+                    .download(digest, 0)
+                    .in();
+        }
     }
 
     private static void closeQuietly(InputStream in) {
@@ -473,7 +466,7 @@ final class RegistryEndpoints {
         if (!call.query("mount").isEmpty()) {
             String digest = digest(call.query("mount"));
             String from = call.query("from");
-            if (REPOSITORY.matcher(from).matches() && open.test(from) && store.mount(digest, from, repository)) {
+            if (REPOSITORY.matcher(from).matches() && rights.mayRead(from) && store.mount(digest, from, repository)) {
                 return stored(repository, digest);
             }
         }

@@ -14,11 +14,11 @@ import io.skep.wire.UpdateRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +41,7 @@ final class RegistryKeeper {
     private final RegistryPeers peers;
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile @Nullable Table<RegistryImage> done;
-    private volatile Instant tried = Instant.EPOCH;
+    private volatile Instant retryAt = Instant.EPOCH;
     private volatile Instant cleaned = Instant.now();
 
     RegistryKeeper(EngineGate engine, RegistryPeers peers) {
@@ -60,12 +60,12 @@ final class RegistryKeeper {
             Thread.ofVirtual().name("registry-expiry").start(() -> removeOld(cluster));
         }
         Table<RegistryImage> images = cluster.local().registryImages();
-        if (images != done
-                && Instant.now().isAfter(tried.plus(done == null ? Duration.ZERO : RETRY))
-                && busy.compareAndSet(false, true)) {
+        if (images != done && Instant.now().isAfter(retryAt) && busy.compareAndSet(false, true)) {
             Thread.ofVirtual().name("registry-keeper").start(() -> {
+                Duration pause = done == null ? Duration.ZERO : RETRY;
                 try {
                     keep(cluster);
+                    pause = Duration.ZERO;
                 } catch (CommandException | IOException e) {
                     LOG.info("the cluster's registry is not here as a whole yet: {}", e.getMessage());
                 } catch (InterruptedException e) {
@@ -73,7 +73,7 @@ final class RegistryKeeper {
                 } catch (RuntimeException e) {
                     LOG.warn("the cluster's registry is not here as a whole yet", e);
                 } finally {
-                    tried = Instant.now();
+                    retryAt = Instant.now().plus(pause);
                     busy.set(false);
                 }
             });
@@ -101,14 +101,15 @@ final class RegistryKeeper {
         RegistryStore store = engine.engine().images().registry();
         store.peers(peers);
         ClusterState state = cluster.read();
-        Set<String> wanted = state.registryImages().values().stream()
-                .map(RegistryImage::getId)
-                .filter(RegistryNames::isDigest)
-                .collect(Collectors.toSet());
+        Set<String> wanted = new HashSet<>();
         IOException failure = null;
-        for (String name : wanted) {
+        for (RegistryImage image : state.registryImages().values()) {
+            if (!RegistryNames.isDigest(image.getId())) {
+                continue;
+            }
+            wanted.add(image.getId());
             try {
-                store.fetch(RegistryNames.repository(name), RegistryNames.reference(name));
+                store.fetch(RegistryNames.repository(image.getId()), image.getDigest(), image.getPulledThrough());
             } catch (IOException e) {
                 failure = e;
             }

@@ -8,6 +8,7 @@ import io.skep.wire.RegistryImageIds;
 import io.skep.wire.UpdateRegistry;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 
 /** {@code /skep/registry}: whether the cluster has a registry, and what is in it. Docker has nothing like it. */
@@ -38,6 +39,7 @@ final class RegistryManagement {
             out.flag("Enabled", registry.getEnabled());
             out.number("Port", registry.getPort());
             out.number("KeepDays", registry.getKeepDays());
+            out.texts("PullThrough", registry.getPullThroughList());
             out.number("Managers", held.size());
             out.array("Images", images, (item, image) -> {
                 String manifest = RegistryNames.of(RegistryNames.repository(image.getId()), image.getDigest());
@@ -61,7 +63,7 @@ final class RegistryManagement {
             if (image == null) {
                 throw new ApiException(404, "the registry has no " + name + "; \"skep registry ls\" shows what it has");
             }
-            RegistryEndpoints.remove(gate, state, image);
+            RegistryTable.remove(gate, state, image);
             return Reply.json(JsonOut.object(_ -> {}));
         }
         Registry.Builder settings =
@@ -71,6 +73,10 @@ final class RegistryManagement {
         }
         if (in.has("KeepDays")) {
             settings.setKeepDays(in.unsigned32("KeepDays"));
+        }
+        if (in.has("PullThrough")) {
+            settings.clearPullThrough();
+            in.texts("PullThrough").forEach(host -> settings.addPullThrough(host.toLowerCase(Locale.ROOT)));
         }
         if (settings.getPort() == 0) {
             throw new ApiException(404, "the cluster has no registry");

@@ -3,8 +3,8 @@ package io.skep.api;
 import io.skep.control.access.Rights;
 import io.skep.control.access.Sight;
 import io.skep.engine.Engine;
-import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ final class Routes {
     static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers) {
         EngineGate engineGate = new EngineGate(containers);
         Router router = of(engine, node, events, engineGate, engineGate);
-        new RegistryEndpoints(new Gate(node), engineGate, new RegistryPeers(node), _ -> true).addTo(router);
+        new RegistryEndpoints(node, node, engineGate, RegistryRights.ALL).addTo(router);
         new EventEndpoints(new Gate(node), events, _ -> true).addTo(router);
         new WhyEndpoints(new Gate(node), UnaryOperator.identity()).addTo(router);
         router.detour(new RemoteContainers(node, engineGate));
@@ -31,15 +31,7 @@ final class Routes {
                 containers, () -> Rights.of(node.access(), caller).isAdministrator());
         SwarmNode seen = new CallerNode(node, caller);
         Router router = of(engine, seen, events, networks, engineGate);
-        new RegistryEndpoints(
-                        new Gate(seen),
-                        engineGate,
-                        new RegistryPeers(node),
-                        repository -> Rights.of(node.access(), caller)
-                                        .overRepository(repository)
-                                        .getNumber()
-                                >= Role.OPERATOR_VALUE)
-                .addTo(router);
+        new RegistryEndpoints(node, seen, engineGate, RegistryRights.ofCaller(node, caller)).addTo(router);
         new EventEndpoints(new Gate(node), events, new VisibleEvents(node, caller)).addTo(router);
         new WhyEndpoints(new Gate(node), state -> Sight.of(state, Rights.of(Rights.access(state), caller)))
                 .addTo(router);
@@ -50,8 +42,25 @@ final class Routes {
     /** Returns the cluster's registry alone, for programs of this machine that may be administrators. */
     static Router registry(SwarmNode node, @Nullable Engine containers) {
         Router router = new Router();
-        new RegistryEndpoints(new Gate(node), new EngineGate(containers), new RegistryPeers(node), _ -> true)
+        new RegistryEndpoints(node, node, new EngineGate(containers), RegistryRights.ALL).addTo(router);
+        router.detour(new RegistryRelay(node, containers != null));
+        return router;
+    }
+
+    /** Returns the cluster's registry alone, for another node. */
+    static Router registryFor(String nodeId, SwarmNode node, EngineGate engine) {
+        Router router = new Router();
+        Gate gate = new Gate(node);
+        new RegistryEndpoints(node, node, engine, RegistryRights.ofNode(() -> RegistryEndpoints.newest(gate), nodeId))
                 .addTo(router);
+        router.add("GET", RemoteRegistry.SETTINGS, _ -> {
+            var _ = engine.engine();
+            return new Reply.Whole(
+                    200,
+                    "application/x-protobuf",
+                    RegistryEndpoints.registry(gate.cluster().local()).toByteString(),
+                    Map.of());
+        });
         return router;
     }
 

@@ -103,6 +103,10 @@ public interface SwarmNode {
     @Nullable
     ClusterAccess awaitCluster(Duration patience) throws InterruptedException;
 
+    /** Returns the way to the cluster's registry at a manager; null when this machine is in no cluster. */
+    @Nullable
+    RemoteRegistry remoteRegistry();
+
     /** Makes a cluster, or takes over the one it was part of ({@code forceNewCluster}); returns the node id. */
     String init(InitRequest request);
 

@@ -82,4 +82,9 @@ final class FakeNode implements SwarmNode {
     public synchronized void unlock(String key) {
         asked.add(key);
     }
+
+    @Override
+    public @Nullable RemoteRegistry remoteRegistry() {
+        return null;
+    }
 }

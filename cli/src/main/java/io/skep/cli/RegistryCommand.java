@@ -1,6 +1,7 @@
 package io.skep.cli;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -17,8 +18,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "registry",
         description = {
-            "Keeps images in the cluster. With \"skep registry up\" there is a registry at localhost:5000 on each manager,",
-            "and each of them has all that is in it."
+            "Keeps images in the cluster. With \"skep registry up\" there is a registry at localhost:5000 on each node,",
+            "and each manager has all that is in it."
         },
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
@@ -55,7 +56,7 @@ final class RegistryCommand implements Runnable {
                 names = "--port",
                 paramLabel = "PORT",
                 defaultValue = "5000",
-                description = "Port of localhost on each manager (default: ${DEFAULT-VALUE}).")
+                description = "Port of localhost on each node (default: ${DEFAULT-VALUE}).")
         private int port;
 
         @Option(
@@ -65,17 +66,29 @@ final class RegistryCommand implements Runnable {
                 description = "Removes images that were pushed longer ago and that no service uses (default: never).")
         private int keepDays;
 
+        @Option(
+                names = "--pull-through",
+                paramLabel = "REGISTRY",
+                description = "Keeps copies of images from there, such as docker.io; may be repeated.")
+        private List<String> upstreams = new ArrayList<>();
+
         private Up(Terminal terminal) {
             this.terminal = terminal;
         }
 
         @Override
         public Integer call() throws IOException {
-            var _ = engine.post(PATH, Map.of("Enabled", true, "Port", port, "KeepDays", keepDays));
+            var _ = engine.post(
+                    PATH, Map.of("Enabled", true, "Port", port, "KeepDays", keepDays, "PullThrough", upstreams));
             String name = "localhost:" + port + "/app:1";
             terminal.out().println("The cluster has a registry. On any manager:");
             terminal.out().println("  docker build -t " + name + " . && docker push " + name);
             terminal.out().println("  docker service create " + name);
+            for (String upstream : upstreams) {
+                terminal.out()
+                        .println("Images of " + upstream + " are at localhost:" + port + "/"
+                                + upstream.toLowerCase(Locale.ROOT).replace(':', '_') + "/NAME");
+            }
             return CommandLine.ExitCode.OK;
         }
     }
@@ -127,7 +140,7 @@ final class RegistryCommand implements Runnable {
             terminal.out()
                     .println(
                             Boolean.TRUE.equals(registry.get("Enabled"))
-                                    ? "localhost:" + WhyCommand.text(registry, "Port") + " on each manager"
+                                    ? "localhost:" + WhyCommand.text(registry, "Port") + " on each node"
                                     : "The registry is closed: skep registry up");
             int width = images.stream()
                     .mapToInt(each -> WhyCommand.text(each, "Name").length())

@@ -21,6 +21,8 @@ final class RegistryCommands {
     private static final int KEEP_DAYS_MAX = 36_500;
     private static final int NAME_LENGTH_MAX = 400;
     private static final int PORT_MAX = 65_535;
+    private static final int UPSTREAMS_MAX = 32;
+    private static final Pattern UPSTREAM = Pattern.compile("(?=.*[.:])[a-z0-9][a-z0-9.-]{0,99}(?::[0-9]{1,5})?");
     private static final Pattern NAME =
             Pattern.compile("[a-z0-9][a-z0-9._/-]*(?::[a-zA-Z0-9_][a-zA-Z0-9_.-]{0,127}|@sha256:[a-f0-9]{64})");
 
@@ -49,6 +51,16 @@ final class RegistryCommands {
         }
         if (settings.getKeepDays() > KEEP_DAYS_MAX) {
             throw invalid("images can be kept for " + KEEP_DAYS_MAX + " days at most; 0 keeps them for ever");
+        }
+        if (settings.getPullThroughCount() > UPSTREAMS_MAX) {
+            throw invalid("images can be pulled through from " + UPSTREAMS_MAX + " registries at most");
+        }
+        for (String upstream : settings.getPullThroughList()) {
+            if (!UPSTREAM.matcher(upstream).matches()) {
+                throw invalid(
+                        "\"" + upstream
+                                + "\" is no registry to pull through from: name it as images do, such as docker.io or nas.home:5000");
+            }
         }
         for (Service service : state.services().values()) {
             for (PortConfig port : service.getEndpoint().getPortsList()) {

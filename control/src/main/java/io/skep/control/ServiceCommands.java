@@ -12,6 +12,7 @@ import io.skep.wire.JobStatus;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.PortConfig;
+import io.skep.wire.Registry;
 import io.skep.wire.RemoveServiceRequest;
 import io.skep.wire.ReplicatedJob;
 import io.skep.wire.ReplicatedService;
@@ -212,6 +213,16 @@ final class ServiceCommands {
                 .toList();
         if (fixed.isEmpty()) {
             return;
+        }
+        Registry registry = Lookups.requireCluster(state).getRegistry();
+        if (registry.getEnabled()
+                && fixed.stream()
+                        .anyMatch(port -> port.getProtocol() == PortConfig.Protocol.TCP
+                                && port.getPublishedPort() == registry.getPort())) {
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "port '" + registry.getPort()
+                            + "' is already in use by the cluster's registry: publish another one, or move that with \"skep registry up --port PORT\"");
         }
         for (Service other : state.services().values()) {
             if (other.getId().equals(serviceId)) {

@@ -185,6 +185,7 @@ final class Daemon {
                 swarm.managers().stream().map(Configuration.Endpoint::toString).toList(),
                 lanNames(),
                 new ContainerCalls(engine),
+                swarm.dockerDataRoot(),
                 Clock.systemUTC());
     }
 

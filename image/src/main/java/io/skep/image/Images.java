@@ -96,7 +96,7 @@ public final class Images {
         this.events = events;
         RecentDocuments recent = new RecentDocuments();
         this.pull = new ImagePull(store, registries, peers, recent);
-        this.registry = new RegistryStore(store, new ImageTransfers(store.contents(), registries.settings()), clock);
+        this.registry = new RegistryStore(store, registries, clock);
         this.shared = new ImageParts(store, recent, registry);
         this.push = new ImagePush(store, registries);
         this.archives = new ImageArchives(store, clock);

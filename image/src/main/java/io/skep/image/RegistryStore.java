@@ -5,8 +5,10 @@ import io.skep.common.EngineException;
 import io.skep.containerd.Contents;
 import io.skep.containerd.Lease;
 import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.Credentials;
 import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.Reference;
+import io.skep.image.oci.Registries;
 import io.skep.image.oci.RegistryDocument;
 import io.skep.image.oci.Repository;
 import java.io.IOException;
@@ -45,6 +47,7 @@ public final class RegistryStore {
 
     private final ImageStore store;
     private final Contents contents;
+    private final Registries registries;
     private final ImageTransfers transfers;
     private final InstantSource clock;
 
@@ -75,10 +78,11 @@ public final class RegistryStore {
      */
     public record Stored(ContentDescriptor content, RegistryDocument document, long totalBytes) {}
 
-    RegistryStore(ImageStore store, ImageTransfers transfers, InstantSource clock) {
+    RegistryStore(ImageStore store, Registries registries, InstantSource clock) {
         this.store = store;
         this.contents = store.contents();
-        this.transfers = transfers;
+        this.registries = registries;
+        this.transfers = new ImageTransfers(contents, registries.settings());
         this.clock = clock;
     }
 
@@ -92,6 +96,16 @@ public final class RegistryStore {
         String domain = image.domain();
         String host = domain.indexOf(':') < 0 ? domain : domain.substring(0, domain.indexOf(':'));
         return host.equals(HOST) || host.equals("127.0.0.1");
+    }
+
+    /** Whether an image, as a task names it, is in a repository of the cluster's registry. */
+    public static boolean isIn(String image, String repository) {
+        try {
+            Reference name = Reference.parse(image);
+            return isMeant(name) && name.path().equals(repository);
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
     }
 
     private static String key(String repository, String digest) {
@@ -241,12 +255,18 @@ public final class RegistryStore {
      * @throws EngineException NOT_FOUND when one of them is not
      */
     public Stored keep(String repository, String mediaType, byte[] bytes) throws IOException, InterruptedException {
-        RegistryDocument document = RegistryDocument.parse(mediaType, bytes);
+        return keep(repository, RegistryDocument.parse(mediaType, bytes), bytes, false);
+    }
+
+    /** @param sparse whether an index is kept without its manifests */
+    private Stored keep(String repository, RegistryDocument document, byte[] bytes, boolean sparse)
+            throws IOException, InterruptedException {
+        List<ContentDescriptor> manifests = sparse ? List.of() : document.manifests();
         ContentDescriptor content = new ContentDescriptor(document.mediaType(), Digests.of(bytes), bytes.length);
         String key = key(repository, content.digest());
         Lease lease = Lease.permanent(store.containerd(), leaseId(key), Map.of(KEPT, key));
-        List<ContentDescriptor> parts = Stream.concat(document.blobs().stream(), document.manifests().stream())
-                .toList();
+        List<ContentDescriptor> parts =
+                Stream.concat(document.blobs().stream(), manifests.stream()).toList();
         boolean whole = false;
         try {
             for (ContentDescriptor part : parts) {
@@ -275,7 +295,7 @@ public final class RegistryStore {
         for (ContentDescriptor part : document.blobs()) {
             total += part.size();
         }
-        for (ContentDescriptor part : document.manifests()) {
+        for (ContentDescriptor part : manifests) {
             total += bytesOf(part);
         }
         return new Stored(content, document, total);
@@ -289,23 +309,50 @@ public final class RegistryStore {
                         .sum();
     }
 
-    /** Brings a manifest with all that it is made of from another node, unless it is here. */
-    public void fetch(String repository, String digest) throws IOException, InterruptedException {
+    /**
+     * Brings a manifest with all that it is made of from another node, unless it is here.
+     *
+     * @param sparse whether an index comes without its manifests
+     */
+    public void fetch(String repository, String digest, boolean sparse) throws IOException, InterruptedException {
         if (manifests().containsKey(key(repository, digest))) {
             return;
         }
         byte[] bytes = manifest(repository, digest);
         RegistryDocument document = RegistryDocument.parse("", bytes);
-        for (ContentDescriptor manifest : document.manifests()) {
-            fetch(repository, manifest.digest());
+        if (!sparse) {
+            for (ContentDescriptor manifest : document.manifests()) {
+                fetch(repository, manifest.digest(), false);
+            }
         }
+        fetchBlobs(
+                repository,
+                document,
+                (part, offset) -> new Repository.Download(open(repository, part, offset), offset));
+        var _ = keep(repository, document, bytes, sparse);
+    }
+
+    /** Returns a repository outside, as anybody may read it; nothing is asked yet. */
+    public Repository upstream(Reference name) {
+        return registries.forPull(name, Credentials.NONE);
+    }
+
+    /** Keeps a manifest of a registry outside with its layers, an index without its manifests. */
+    public Stored pull(String repository, Repository upstream, Repository.Document manifest)
+            throws IOException, InterruptedException {
+        byte[] bytes = manifest.bytes().toByteArray();
+        RegistryDocument document = RegistryDocument.parse(manifest.descriptor().mediaType(), bytes);
+        fetchBlobs(repository, document, upstream::download);
+        return keep(repository, document, bytes, true);
+    }
+
+    private void fetchBlobs(String repository, RegistryDocument document, ContentSource source)
+            throws IOException, InterruptedException {
         Map<String, String> label = Map.of(OF_REPOSITORY + repository, "1");
-        ContentSource source = (part, offset) -> new Repository.Download(open(repository, part, offset), offset);
         for (ContentDescriptor blob : document.blobs()) {
             var _ = transfers.fetch(source, blob, label, uploads(), at -> {}, text -> {});
             contents.label(blob.digest(), label);
         }
-        var _ = keep(repository, document.mediaType(), bytes);
     }
 
     /** Keeps nothing but these manifests, and what came a moment ago. */

@@ -11,6 +11,7 @@ import io.skep.store.ClusterState;
 import io.skep.wire.CAGrpc;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterImagesGrpc;
+import io.skep.wire.ClusterRegistryGrpc;
 import io.skep.wire.DispatcherGrpc;
 import io.skep.wire.LogBrokerGrpc;
 import io.skep.wire.NodeCAGrpc;
@@ -37,6 +38,7 @@ final class Authorization implements ServerInterceptor {
             NodeCAGrpc.getNodeCertificateStatusMethod().getFullMethodName());
     private static final Set<String> SERVICES_FOR_NODES = Set.of(
             ClusterImagesGrpc.SERVICE_NAME,
+            ClusterRegistryGrpc.SERVICE_NAME,
             DispatcherGrpc.SERVICE_NAME,
             LogBrokerGrpc.SERVICE_NAME,
             NodeCallsGrpc.SERVICE_NAME,

@@ -81,6 +81,7 @@ public final class ControlPlane implements AutoCloseable {
                 guarded(new LogRelayService(logs)),
                 guarded(new NodeCallsService(calls)),
                 guarded(new NodeCallRelayService(calls)),
+                guarded(new ClusterRegistryService(calls, ports.consensus().selfId())),
                 guarded(new ImageTurns()),
                 guarded(new HealthService(() -> ports.consensus().leadership().leaderId() != null)),
                 guarded(new LeaderService(runtime, router, ports.executor())::definition));

@@ -444,6 +444,7 @@ final class Dispatcher implements AutoCloseable {
                 || after == null
                 || !before.getNetworkBootstrapKeysList().equals(after.getNetworkBootstrapKeysList())
                 || !before.getAccess().equals(after.getAccess())
+                || !before.getRegistry().equals(after.getRegistry())
                 || !root(before).equals(root(after));
     }
 

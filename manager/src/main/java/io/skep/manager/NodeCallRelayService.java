@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeCallRelayGrpc;
 import io.skep.wire.NodeRequest;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Takes calls of managers to nodes that listen here. */
@@ -17,16 +18,23 @@ final class NodeCallRelayService extends NodeCallRelayGrpc.NodeCallRelayImplBase
 
     @Override
     public StreamObserver<NodeRequest> call(StreamObserver<NodeAnswer> response) {
-        return new Request((ServerCallStreamObserver<NodeAnswer>) response);
+        return call(response, UnaryOperator.identity());
+    }
+
+    /** @param head makes what the node hears first of what the caller says first */
+    StreamObserver<NodeRequest> call(StreamObserver<NodeAnswer> response, UnaryOperator<NodeRequest> head) {
+        return new Request((ServerCallStreamObserver<NodeAnswer>) response, head);
     }
 
     /** The caller's side of a call. */
     private final class Request implements StreamObserver<NodeRequest> {
         private final ServerCallStreamObserver<NodeAnswer> out;
+        private final UnaryOperator<NodeRequest> head;
         private volatile NodeCalls.@Nullable Joint joint;
 
-        Request(ServerCallStreamObserver<NodeAnswer> out) {
+        Request(ServerCallStreamObserver<NodeAnswer> out, UnaryOperator<NodeRequest> head) {
             this.out = out;
+            this.head = head;
             out.disableAutoRequest();
             out.setOnCancelHandler(this::gone);
             out.setOnReadyHandler(() -> {
@@ -42,7 +50,7 @@ final class NodeCallRelayService extends NodeCallRelayGrpc.NodeCallRelayImplBase
         public void onNext(NodeRequest message) {
             NodeCalls.Joint known = joint;
             if (known == null) {
-                joint = calls.call(message, out);
+                joint = calls.call(head.apply(message), out);
             } else {
                 known.fromCaller(message);
             }

@@ -178,7 +178,8 @@ final class NodeSession {
                 .addAllManagers(managers.get())
                 .addAllNetworkBootstrapKeys(cluster.getNetworkBootstrapKeysList())
                 .setRootCA(cluster.getRootCa().getCaCert())
-                .setAccess(cluster.getAccess());
+                .setAccess(cluster.getAccess())
+                .setRegistry(cluster.getRegistry());
         if (answersNames) {
             told.setNames(LanNames.of(state));
         }

@@ -88,8 +88,13 @@ public record Configuration(
      * @param advertiseAddress an address or the name of an interface to advertise from the next start on, whatever was
      *     advertised before, or empty
      * @param managers further addresses of managers
+     * @param dockerDataRoot of a Docker Engine on this machine that is to reach the cluster's registry
      */
-    public record Swarm(String defaultAdvertiseAddress, String advertiseAddress, List<Endpoint> managers) {
+    public record Swarm(
+            String defaultAdvertiseAddress,
+            String advertiseAddress,
+            List<Endpoint> managers,
+            Optional<Path> dockerDataRoot) {
         public Swarm {
             managers = List.copyOf(managers);
         }

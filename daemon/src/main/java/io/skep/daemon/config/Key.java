@@ -205,6 +205,13 @@ enum Key {
             Type.STRINGS,
             "HOST:PORT",
             "where managers of this node's swarm may be found besides the addresses it knows"),
+    REGISTRY_FOR_DOCKER(
+            "registry-for-docker",
+            "",
+            "--registry-for-docker",
+            Type.STRING,
+            "DIR",
+            "data-root of a Docker Engine on this machine that is a worker: it gets the cluster's registry at localhost"),
     DEBUG("debug", "-D", "--debug", Type.BOOLEAN, "", "log as log-level debug does"),
     LOG_LEVEL(
             "log-level",

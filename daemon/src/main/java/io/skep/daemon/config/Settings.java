@@ -155,7 +155,8 @@ final class Settings {
                 new Configuration.Swarm(
                         single(Key.SWARM_DEFAULT_ADVERTISE_ADDR, "", DEFAULT).text(),
                         single(Key.SWARM_ADVERTISE_ADDR, "", DEFAULT).text(),
-                        parsed(Key.SWARM_MANAGERS, text -> endpoint(text, SWARM_PORT))),
+                        parsed(Key.SWARM_MANAGERS, text -> endpoint(text, SWARM_PORT)),
+                        dockerDataRoot()),
                 lan(),
                 log,
                 auditSyslog(),
@@ -263,6 +264,11 @@ final class Settings {
                             DiscreteGenericResource.newBuilder().setKind(kind).setValue(value))
                     .build();
         });
+    }
+
+    private Optional<Path> dockerDataRoot() {
+        String folder = single(Key.REGISTRY_FOR_DOCKER, "", DEFAULT).text();
+        return folder.isEmpty() ? Optional.empty() : Optional.of(absolute(Key.REGISTRY_FOR_DOCKER, folder));
     }
 
     private Configuration.Lan lan() {

@@ -7,6 +7,7 @@ import io.skep.agent.Executor;
 import io.skep.agent.KnownManagers;
 import io.skep.agent.LiveCredentials;
 import io.skep.api.ApiException;
+import io.skep.api.RemoteRegistry;
 import io.skep.api.SwarmNode;
 import io.skep.certs.CredentialException;
 import io.skep.certs.NodeCredentialStore;
@@ -84,6 +85,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     private final NodeSettings settings;
     private final SwarmFolder folder;
     private final AccessFile rules;
+    private final @Nullable DockerRegistryRelay dockerRelay;
     private final SecureRandom random = new SecureRandom();
     private final ReentrantLock commands = new ReentrantLock();
     private volatile Phase phase = new Phase.Outside("");
@@ -92,6 +94,9 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         this.settings = settings;
         this.folder = new SwarmFolder(settings.dataRoot());
         this.rules = new AccessFile(settings.dataRoot().resolve("access"));
+        this.dockerRelay = settings.dockerDataRoot()
+                .map(root -> new DockerRegistryRelay(root, settings))
+                .orElse(null);
     }
 
     /**
@@ -131,6 +136,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             known.observe(Peer.newBuilder().setAddr(hint).build(), KnownManagers.WEIGHT_GOOD);
         }
         RunningNode node = new RunningNode(
+                this,
                 settings,
                 folder,
                 rules,
@@ -230,6 +236,14 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     @Override
+    public @Nullable RemoteRegistry remoteRegistry() {
+        if (phase instanceof Phase.Inside inside) {
+            return inside.node().registry();
+        }
+        return dockerRelay == null ? null : dockerRelay.registry();
+    }
+
+    @Override
     public @Nullable ClusterAccess cluster() {
         return phase instanceof Phase.Inside inside ? inside.node().manager() : null;
     }
@@ -288,6 +302,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                             .build(),
                     KnownManagers.WEIGHT_GOOD);
             node = new RunningNode(
+                    this,
                     settings,
                     folder,
                     rules,
@@ -379,7 +394,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                             .build(),
                     KnownManagers.WEIGHT_GOOD);
             RunningNode node = new RunningNode(
-                    settings, folder, rules, live(credentials, unlockKey), known, next, listen, advertise);
+                    this, settings, folder, rules, live(credentials, unlockKey), known, next, listen, advertise);
             phase = new Phase.Inside(node);
             try {
                 node.startManager(new Start.ForceNewCluster());
@@ -505,7 +520,15 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         known.observe(Peer.newBuilder().setAddr(SwarmAddresses.withPort(remote)).build(), KnownManagers.WEIGHT_GOOD);
         folder.saveManagers(known.all());
         RunningNode node = new RunningNode(
-                settings, folder, rules, live(credentials, enrolled.unlockKey()), known, setup, listen, advertise);
+                this,
+                settings,
+                folder,
+                rules,
+                live(credentials, enrolled.unlockKey()),
+                known,
+                setup,
+                listen,
+                advertise);
         if (!node.isManager()) {
             node.run();
             return node;
@@ -661,6 +684,9 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     /** Stops in good order; the node is the same when the daemon starts again. */
     @Override
     public void close() {
+        if (dockerRelay != null) {
+            dockerRelay.close();
+        }
         commands.lock();
         try {
             switch (phase) {

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param managerHints host:port where managers of the cluster may be found besides the known ones
  * @param lanNames answers the machines around the swarm for names; null on a node that does not
  * @param calls answers managers that ask for the containers of this node
+ * @param dockerDataRoot of a Docker Engine on this machine that is to reach the cluster's registry
  */
 public record NodeSettings(
         Path dataRoot,
@@ -37,6 +39,7 @@ public record NodeSettings(
         List<String> managerHints,
         @Nullable LanNames lanNames,
         ContainerCalls calls,
+        Optional<Path> dockerDataRoot,
         InstantSource clock) {
     public NodeSettings {
         genericResources = List.copyOf(genericResources);

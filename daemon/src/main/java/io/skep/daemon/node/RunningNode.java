@@ -18,6 +18,8 @@ import io.skep.agent.NodeAddresses;
 import io.skep.agent.OwnManager;
 import io.skep.agent.TaskManager;
 import io.skep.agent.TaskRunner;
+import io.skep.api.RemoteRegistry;
+import io.skep.api.SwarmNode;
 import io.skep.certs.CredentialException;
 import io.skep.certs.UnlockKey;
 import io.skep.control.CommandException;
@@ -81,7 +83,9 @@ final class RunningNode implements AutoCloseable {
     private static final Duration REWRITE_TIMEOUT = Duration.ofMinutes(1);
     private static final int LEAVE_TRIES_MAX = 5;
 
+    private final SwarmNode self;
     private final NodeSettings settings;
+    private final RegistryClient registry;
     private final SwarmFolder folder;
     private final AccessFile rules;
     private final LiveCredentials credentials;
@@ -108,6 +112,7 @@ final class RunningNode implements AutoCloseable {
     private volatile boolean removed;
 
     RunningNode(
+            SwarmNode self,
             NodeSettings settings,
             SwarmFolder folder,
             AccessFile rules,
@@ -118,7 +123,13 @@ final class RunningNode implements AutoCloseable {
             HostPort advertise)
             throws IOException {
         this.tasks = settings.executor() == null ? null : new FileTaskStore(folder.tasks());
+        this.self = self;
         this.settings = settings;
+        this.registry = new RegistryClient(
+                known::all,
+                address -> new ManagerChannels(settings.version(), "", settings.clock())
+                        .transport(credentials.tls())
+                        .open(address));
         this.folder = folder;
         this.rules = rules;
         this.credentials = credentials;
@@ -230,6 +241,10 @@ final class RunningNode implements AutoCloseable {
             return transport.open(manager.getAddr());
         });
         return new TaskManager(executor, tasks, settings.clock());
+    }
+
+    RemoteRegistry registry() {
+        return registry;
     }
 
     /** Completed once a manager accepted this node's agent. */
@@ -400,6 +415,7 @@ final class RunningNode implements AutoCloseable {
     /** Ends everything; a manager that leads hands over first. */
     @Override
     public void close() {
+        registry.close();
         stop.countDown();
         if (settings.lanNames() != null) {
             settings.lanNames().leave();
@@ -717,6 +733,7 @@ final class RunningNode implements AutoCloseable {
             if (settings.lanNames() != null) {
                 settings.lanNames().tell(message.getNames());
             }
+            registry.heard(message.getRegistry());
             saveManagers();
             // A manager has the rules in its state, and one of an older version does not know of any.
             if (!isManager() && message.hasAccess()) {
@@ -730,6 +747,7 @@ final class RunningNode implements AutoCloseable {
                     .name("node-call")
                     .start(() -> settings.calls()
                             .answer(
+                                    self,
                                     callId,
                                     NodeCallsGrpc.newBlockingV2Stub(manager).answer()));
         }

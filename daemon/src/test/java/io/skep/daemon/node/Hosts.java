@@ -40,6 +40,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -92,6 +93,7 @@ final class Hosts implements AutoCloseable {
                 List.of(managerHints),
                 null,
                 new ContainerCalls(null),
+                Optional.empty(),
                 InstantSource.system()));
         node.start();
         running.put(host, node);

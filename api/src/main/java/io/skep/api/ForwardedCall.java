@@ -1,0 +1,187 @@
+package io.skep.api;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.skep.wire.NodeAnswer;
+import io.skep.wire.NodeCallHeader;
+import io.skep.wire.NodeRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A request that another node answers: each side is read as fast as the other takes it. */
+final class ForwardedCall {
+    private static final Logger LOG = LoggerFactory.getLogger(ForwardedCall.class);
+    private static final String PLAIN = "text/plain";
+    private static final Set<String> NOT_PASSED_ON = Set.of("host", "content-length", "transfer-encoding", "expect");
+
+    private ForwardedCall() {}
+
+    /** Returns the first message of a request, for another path. */
+    static NodeRequest.Builder head(Router.Asked asked, Call call, String path) {
+        NodeRequest.Builder head = NodeRequest.newBuilder()
+                .setMethod(call.method())
+                .setUri(path + (asked.query().isEmpty() ? "" : "?" + asked.query()));
+        call.headers().forEach(header -> {
+            if (!NOT_PASSED_ON.contains(header.getKey().toLowerCase(Locale.ROOT))) {
+                head.addHeaders(
+                        NodeCallHeader.newBuilder().setName(header.getKey()).setValue(header.getValue()));
+            }
+        });
+        return head;
+    }
+
+    /**
+     * Sends the body to a node that has taken the head, and returns its answer.
+     *
+     * @param name of the node, for when it is lost
+     */
+    static Reply reply(Router.Asked asked, Call call, NodeMessages<NodeRequest, NodeAnswer> node, String name)
+            throws InterruptedException {
+        try {
+            if (asked.input() == Router.Input.STREAMED) {
+                // The node may refuse, or answer, before it has read all.
+                Thread.ofVirtual().name("node-call-body").start(() -> send(call.input(), node));
+            } else {
+                send(call.input(), node);
+            }
+            NodeAnswer first = next(node, name);
+            if (first.getStatus() == 101) {
+                return new Reply.Duplex(client -> join(client, first.getContentType(), node, name));
+            }
+            if (first.getStreamed()) {
+                return new Reply.Streamed(
+                        first.getStatus(),
+                        first.getContentType(),
+                        headers(first),
+                        out -> pass(out, asked.path().endsWith("/wait") ? PLAIN : first.getContentType(), node, name));
+            }
+            Reply.Whole reply =
+                    new Reply.Whole(first.getStatus(), first.getContentType(), whole(node, name), headers(first));
+            node.cancel();
+            return reply;
+        } catch (InterruptedException | RuntimeException e) {
+            node.cancel();
+            throw e;
+        }
+    }
+
+    private static Map<String, String> headers(NodeAnswer first) {
+        Map<String, String> headers = new LinkedHashMap<>();
+        first.getHeadersList().forEach(header -> headers.put(header.getName(), header.getValue()));
+        return headers;
+    }
+
+    /** Sends a body to its end. A node that wants no more says why in its answer. */
+    private static void send(InputStream body, NodeMessages<NodeRequest, NodeAnswer> node) {
+        byte[] bytes = new byte[ContainerCalls.PIECE_BYTES_MAX];
+        try {
+            for (int count = body.read(bytes); count >= 0; count = body.read(bytes)) {
+                node.write(NodeRequest.newBuilder()
+                        .setData(ByteString.copyFrom(bytes, 0, count))
+                        .build());
+            }
+            node.write(NodeRequest.newBuilder().setEnd(true).build());
+        } catch (IOException e) {
+            LOG.debug("a request for a node ended early: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static NodeAnswer next(NodeMessages<NodeRequest, NodeAnswer> node, String name)
+            throws InterruptedException {
+        try {
+            NodeAnswer message = node.read();
+            if (message != null) {
+                return message;
+            }
+            throw new ApiException(503, lost(name, "it ended its answer early"));
+        } catch (IOException e) {
+            throw new ApiException(503, lost(name, e.getMessage()));
+        }
+    }
+
+    private static String lost(String name, @Nullable String why) {
+        return "node " + name + " was lost: " + why;
+    }
+
+    private static ByteString whole(NodeMessages<NodeRequest, NodeAnswer> node, String name)
+            throws InterruptedException {
+        ByteString body = ByteString.EMPTY;
+        for (NodeAnswer part = next(node, name); !part.getEnd(); part = next(node, name)) {
+            body = body.concat(part.getData());
+        }
+        return body;
+    }
+
+    /** Passes on what a node answers, as fast as the client takes it. */
+    private static void pass(
+            ResponseStream out, String contentType, NodeMessages<NodeRequest, NodeAnswer> node, String name)
+            throws IOException, InterruptedException {
+        AtomicBoolean clientGone = new AtomicBoolean();
+        out.onEnd(() -> {
+            clientGone.set(true);
+            node.cancel();
+        });
+        try {
+            for (NodeAnswer part = next(node, name); !part.getEnd(); part = next(node, name)) {
+                out.write(part.getData().toByteArray());
+            }
+        } catch (ApiException e) {
+            if (!clientGone.get()) {
+                String message = String.valueOf(e.getMessage());
+                LOG.info("an answer broke off: {}", message);
+                out.write(lastWords(message, contentType));
+                throw new IOException(message, e);
+            }
+        } finally {
+            node.cancel();
+        }
+    }
+
+    /** Returns a message in the way in which the client reads errors of a container, or nothing if it reads none. */
+    private static byte[] lastWords(String message, String contentType) {
+        return switch (contentType) {
+            case "application/vnd.docker.multiplexed-stream" -> {
+                byte[] text = message.getBytes(StandardCharsets.UTF_8);
+                yield StreamFrames.framed(StreamFrames.SYSTEM_ERROR, false, text, text.length);
+            }
+            // Clients that wait for an exit code read what is no JSON as the reason.
+            case PLAIN -> message.getBytes(StandardCharsets.UTF_8);
+            case "application/vnd.docker.raw-stream" -> ("\r\n" + message + "\r\n").getBytes(StandardCharsets.UTF_8);
+            default -> new byte[0];
+        };
+    }
+
+    private static void join(
+            DuplexStream client, String contentType, NodeMessages<NodeRequest, NodeAnswer> node, String name)
+            throws IOException, InterruptedException {
+        client.begin(contentType);
+        Thread.ofVirtual().name("node-call-input").start(() -> type(client, node));
+        pass(client, contentType, node, name);
+    }
+
+    private static void type(DuplexStream client, NodeMessages<NodeRequest, NodeAnswer> node) {
+        try {
+            for (byte[] typed = client.read(); typed != null; typed = client.read()) {
+                node.write(NodeRequest.newBuilder()
+                        .setData(UnsafeByteOperations.unsafeWrap(typed))
+                        .build());
+            }
+            node.write(NodeRequest.newBuilder().setEnd(true).build());
+        } catch (IOException e) {
+            LOG.debug("a client's input ended: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

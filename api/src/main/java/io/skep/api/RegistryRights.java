@@ -1,0 +1,60 @@
+package io.skep.api;
+
+import io.skep.control.access.Rights;
+import io.skep.image.RegistryStore;
+import io.skep.store.ClusterState;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.Node;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Which repositories of the cluster's registry a client may use. */
+@FunctionalInterface
+interface RegistryRights {
+    /** The label by which an administrator lets a worker {@code pull} all images, or {@code push} too. */
+    String NODE_LABEL = "io.skep.registry";
+
+    RegistryRights ALL = (_, _) -> Optional.empty();
+
+    /** Returns why the client may not read a repository, or change it. */
+    Optional<String> refusal(String repository, boolean change);
+
+    default boolean mayRead(String repository) {
+        return refusal(repository, false).isEmpty();
+    }
+
+    /** People have the repositories of the stacks they operate. */
+    static RegistryRights ofCaller(SwarmNode node, ApiCaller caller) {
+        return (repository, _) ->
+                Rights.of(node.access(), caller).overRepository(repository).getNumber() >= Role.OPERATOR_VALUE
+                        ? Optional.empty()
+                        : Optional.of("the repository " + repository
+                                + " is outside of what you operate; those of the stack shop begin with shop/");
+    }
+
+    /** A worker reads the repositories of its tasks: who could push would decide what runs on managers. */
+    static RegistryRights ofNode(Supplier<ClusterState> newest, String nodeId) {
+        return (repository, change) -> {
+            ClusterState state = newest.get();
+            Node node = state.nodes().get(nodeId);
+            if (node == null) {
+                return Optional.of("this node is not in the cluster any more");
+            }
+            String granted = node.getSpec().getAnnotations().getLabelsOrDefault(NODE_LABEL, "");
+            String needed = change ? "push" : "pull";
+            if (node.hasManagerStatus()
+                    || granted.equals("push")
+                    || granted.equals(needed)
+                    || (!change
+                            && state.tasksOfNode(nodeId).stream()
+                                    .anyMatch(task -> RegistryStore.isIn(
+                                            task.getSpec().getContainer().getImage(), repository)))) {
+                return Optional.empty();
+            }
+            return Optional.of("a worker may only pull the images of its tasks; to let it " + needed + " " + repository
+                    + " and all others: docker node update --label-add " + NODE_LABEL + "=" + needed + " "
+                    + Lookup.nodeName(node));
+        };
+    }
+}

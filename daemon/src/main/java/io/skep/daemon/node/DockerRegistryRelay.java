@@ -1,0 +1,93 @@
+package io.skep.daemon.node;
+
+import io.skep.agent.ManagerChannels;
+import io.skep.agent.ManagerTransport;
+import io.skep.api.RemoteRegistry;
+import io.skep.certs.CredentialException;
+import io.skep.certs.NodeCredentialStore;
+import io.skep.certs.NodeCredentials;
+import io.skep.certs.TlsIdentity;
+import io.skep.certs.TlsMaterial;
+import io.skep.wire.Peer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The cluster's registry for a Docker Engine on this machine, which is a node while this daemon is none. Managers are
+ * asked in that node's name: its certificate and its list of managers are read for each connection, as it renews both.
+ */
+final class DockerRegistryRelay implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DockerRegistryRelay.class);
+
+    /** No session tells this daemon of a change. */
+    private static final Duration REFRESH_PERIOD = Duration.ofSeconds(5);
+
+    private final Path dataRoot;
+    private final SwarmFolder folder;
+    private final NodeSettings settings;
+    private final RegistryClient client;
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofVirtual().name("registry-relay").factory());
+    private boolean complained;
+
+    /** @param dataRoot of the Docker Engine */
+    DockerRegistryRelay(Path dataRoot, NodeSettings settings) {
+        this.dataRoot = dataRoot;
+        this.folder = new SwarmFolder(dataRoot);
+        this.settings = settings;
+        this.client = new RegistryClient(this::managers, this::open);
+        var _ = timer.scheduleWithFixedDelay(this::refresh, 0, REFRESH_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    RemoteRegistry registry() {
+        return client;
+    }
+
+    private List<Peer> managers() throws IOException {
+        List<Peer> managers = folder.managers();
+        if (managers.isEmpty()) {
+            throw new IOException("it is in no swarm: let it join, or set registry-for-docker to its data-root");
+        }
+        return managers;
+    }
+
+    private ManagerTransport.Connection open(String address) throws IOException {
+        try {
+            if (!(folder.credentials().load(null) instanceof NodeCredentialStore.Stored.Ready(NodeCredentials node))) {
+                throw new IOException("it has no certificate of a worker");
+            }
+            return new ManagerChannels(settings.version(), "", settings.clock())
+                    .transport(new TlsIdentity(TlsMaterial.of(node), settings.clock()))
+                    .open(address);
+        } catch (CredentialException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private void refresh() {
+        try {
+            client.refresh();
+            complained = false;
+        } catch (IOException e) {
+            if (!complained) {
+                LOG.warn("the Docker Engine of {} cannot use the cluster's registry: {}", dataRoot, e.getMessage());
+            }
+            complained = true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+        client.close();
+    }
+}

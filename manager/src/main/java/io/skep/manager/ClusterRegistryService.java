@@ -1,0 +1,28 @@
+package io.skep.manager;
+
+import io.grpc.stub.StreamObserver;
+import io.skep.wire.ClusterRegistryGrpc;
+import io.skep.wire.NodeAnswer;
+import io.skep.wire.NodeRequest;
+
+/** Brings what other nodes ask of the cluster's registry to this manager's own node, and says there who asks. */
+final class ClusterRegistryService extends ClusterRegistryGrpc.ClusterRegistryImplBase {
+    private final NodeCallRelayService relay;
+    private final String selfId;
+
+    ClusterRegistryService(NodeCalls calls, String selfId) {
+        this.relay = new NodeCallRelayService(calls);
+        this.selfId = selfId;
+    }
+
+    @Override
+    public StreamObserver<NodeRequest> call(StreamObserver<NodeAnswer> response) {
+        String client = Caller.current().nodeId();
+        return relay.call(
+                response,
+                first -> first.toBuilder()
+                        .setNodeId(selfId)
+                        .setRegistryClientId(client)
+                        .build());
+    }
+}

@@ -77,9 +77,7 @@ class ClusterImagesTest {
                         registry.address());
         swarm.join(lab.host(4), "worker");
         Path plugins = Files.createDirectories(lab.state().resolve("docker-config/cli-plugins"));
-        Files.createSymbolicLink(
-                plugins.resolve("docker-buildx"),
-                Path.of(System.getProperty("skep.newer.docker"), "usr/libexec/docker/cli-plugins/docker-buildx"));
+        Files.createSymbolicLink(plugins.resolve("docker-buildx"), Lab.buildx());
         Path folder = Files.createDirectories(lab.state().resolve("platforms"));
         Files.writeString(folder.resolve("word"), "honey\n");
         Files.writeString(folder.resolve("Dockerfile"), """

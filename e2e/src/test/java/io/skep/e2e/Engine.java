@@ -45,7 +45,7 @@ enum Engine {
     }
 
     /** Returns the daemon's launcher, which has built the daemon: what starts it on a host shall not wait for that. */
-    private static synchronized String skepd() {
+    static synchronized String skepd() {
         String skepd = Path.of(System.getProperty("skep.home"), "bin/skepd").toString();
         if (!built) {
             Shell.run(BUILD_TIMEOUT, Map.of(), List.of(skepd, "--version")).expect();

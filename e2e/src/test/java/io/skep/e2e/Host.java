@@ -122,8 +122,7 @@ final class Host {
     }
 
     void powerOff() {
-        // Its network namespace outlives that here, with links that a machine would not have any more.
-        runsContainers = false;
+
         hosts("poweroff");
     }
 
@@ -139,6 +138,15 @@ final class Host {
         hosts("mend");
     }
 
+    /** Lets its cable lose packets and delay them, each way, until {@link #repair}. */
+    void impair(int lossPercent, int delayMillis, int jitterMillis) {
+        lab.hosts("impair", String.valueOf(number), String.valueOf(lossPercent), delayMillis + "+" + jitterMillis);
+    }
+
+    void repair() {
+        hosts("repair");
+    }
+
     void readdress(String another) {
         lab.hosts("readdress", String.valueOf(number), another);
         address = another;
@@ -149,6 +157,13 @@ final class Host {
         List<String> all = new ArrayList<>(List.of(lab.tool(), "exec", String.valueOf(number)));
         all.addAll(List.of(command));
         return Shell.run(Shell.COMMAND_TIMEOUT, lab.environment(), all);
+    }
+
+    /** Runs the command skep against the engine of this host. */
+    Shell.Result skep(String... arguments) {
+        List<String> command = new ArrayList<>(List.of(System.getProperty("skep.home") + "/bin/skep"));
+        command.addAll(List.of(arguments));
+        return Shell.run(Shell.COMMAND_TIMEOUT, Map.of("DOCKER_HOST", socket()), command);
     }
 
     /** Runs the docker CLI against the engine of this host. */

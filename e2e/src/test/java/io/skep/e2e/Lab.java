@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
@@ -18,9 +17,6 @@ import java.util.stream.Collectors;
 final class Lab implements AutoCloseable {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
     private static final List<Lab> OPEN = new CopyOnWriteArrayList<>();
-
-    /** Labs whose networks nobody has looked at so far. */
-    private static final Set<String> UNCHECKED = Set.of("imgs", "page");
 
     private final String prefix;
     private final String net;
@@ -122,6 +118,20 @@ final class Lab implements AutoCloseable {
         return file;
     }
 
+    /** Writes an image that has programs and folders of this machine too. */
+    Path image(String name, List<String> with) {
+        Path file = state.resolve(name.replace(':', '-') + ".tar");
+        List<String> command = new ArrayList<>(List.of("image", file.toString()));
+        with.forEach(path -> command.addAll(List.of("--with", path)));
+        command.add(name);
+        hosts(command.toArray(String[]::new));
+        return file;
+    }
+
+    static Path buildx() {
+        return Path.of(newerDebian(), "usr/libexec/docker/cli-plugins/docker-buildx");
+    }
+
     Map<String, String> environment() {
         return Map.of("HOSTS_STATE", state.toString(), "HOSTS_PREFIX", prefix, "HOSTS_NET", net);
     }
@@ -151,9 +161,8 @@ final class Lab implements AutoCloseable {
     @Override
     public void close() {
         OPEN.remove(this);
-        String differences = UNCHECKED.contains(prefix)
-                ? ""
-                : hosts.values().parallelStream().map(Host::networkDifferences).collect(Collectors.joining());
+        String differences =
+                hosts.values().parallelStream().map(Host::networkDifferences).collect(Collectors.joining());
         hosts("down");
         hosts("check");
         Shell.run("rm", "-rf", state.toString()).expect();

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class PublishedPortsTest {
     private static final int PORT = 8080;
     private static final int REPLICAS = 10;
+    private static final int UPDATES = Integer.getInteger("skep.soak.updates", 1);
     private static final long PAUSE_NANOS = 10_000_000;
 
     /** Says its name, and who asks as well; ends at once when it is told to. */
@@ -162,18 +163,27 @@ class PublishedPortsTest {
                     answers::toString);
             assertThat(answers).allMatch(answer -> answer.contains(lab.net() + ".254"));
         }
-        try (Load load = new Load(lab.hosts())) {
-            first.docker("service", "update", "--no-resolve-image", "--image", "bb:2", "web")
-                    .expect();
-            load.end();
-            assertThat(load.failures).isEmpty();
-            assertThat(load.answered).hasValueGreaterThan(100);
+        for (int i = 0; i < UPDATES; i++) {
+            updateUnderLoad(first, "bb:" + (2 - i % 2));
         }
+        lab.host(3).impair(2, 20, 10);
+        updateUnderLoad(first, "bb:latest");
+        lab.host(3).repair();
         first.docker("service", "rm", "web").expect();
         Await.until(
                 "the port is free",
                 Swarm.SOON,
                 () -> first.exec("busybox", "nc", "-z", "127.0.0.1", "8080").status() != 0,
                 () -> "");
+    }
+
+    private void updateUnderLoad(Host manager, String image) throws InterruptedException {
+        try (Load load = new Load(lab.hosts())) {
+            manager.docker("service", "update", "--no-resolve-image", "--image", image, "web")
+                    .expect();
+            load.end();
+            assertThat(load.failures).as("on the way to %s", image).isEmpty();
+            assertThat(load.answered).hasValueGreaterThan(100);
+        }
     }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -57,17 +58,14 @@ class StacksTest {
     }
 
     private Path image() {
-        Path file = lab.state().resolve("home.tar");
-        List<String> command = new ArrayList<>(List.of("image", file.toString()));
-        PROGRAMS.forEach(program -> command.addAll(List.of("--with", program)));
+
         String modules = Shell.run("perl", "-MSocket", "-e", "print $INC{'Socket.pm'} =~ s{/Socket.pm}{}r")
                 .expect();
-        command.addAll(List.of("--with", modules, "home:1"));
-        lab.hosts(command.toArray(String[]::new));
-        return file;
+        return lab.image(
+                "home:1", Stream.concat(PROGRAMS.stream(), Stream.of(modules)).toList());
     }
 
-    private static void deploy(Host at, String stack) {
+    static void deploy(Host at, String stack) {
         String file = STACKS.resolve(stack).resolve("stack.yml").toString();
         at.docker("stack", "deploy", "--resolve-image", "never", "-c", file, stack)
                 .expect();
@@ -106,10 +104,13 @@ class StacksTest {
     private void push(Host by) throws IOException {
         Path work = Files.createDirectories(lab.state().resolve("app"));
         Files.writeString(work.resolve("build.sh"), "echo built for the hive");
+        commitAndPush(work, "git://" + by.address() + "/app");
+    }
+
+    static void commitAndPush(Path work, String repository) {
         String git = "cd \"$0\" && git init -q -b main && git add . "
                 + "&& git -c user.name=bee -c user.email=bee@hive.home commit -q -m Begin && git push -q \"$1\" main";
-        Shell.run("sh", "-c", git, work.toString(), "git://" + by.address() + "/app")
-                .expect();
+        Shell.run("sh", "-c", git, work.toString(), repository).expect();
     }
 
     @Test

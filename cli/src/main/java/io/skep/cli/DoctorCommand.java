@@ -1,5 +1,6 @@
 package io.skep.cli;
 
+import io.skep.linux.Machine;
 import io.skep.daemon.config.Arguments;
 import io.skep.daemon.config.Configuration;
 import io.skep.daemon.config.LoadedConfiguration;
@@ -52,7 +53,8 @@ final class DoctorCommand implements Callable<Integer> {
                 findings.add(doctor.memory());
                 findings.addAll(doctor.programs());
             }
-            findings.add(clock(LinuxClock.isSynchronised()));
+            findings.addAll(doctor.smallBoard(Machine.memoryBytes()));
+findings.add(clock(LinuxClock.isSynchronised()));
             findings.addAll(doctor.ports());
             findings.add(doctor.mtu());
         }

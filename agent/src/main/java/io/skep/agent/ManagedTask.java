@@ -336,7 +336,10 @@ final class ManagedTask {
             Duration next = removalRetry.multipliedBy(2);
             removalRetry = next.compareTo(REMOVAL_RETRY_MAX) > 0 ? REMOVAL_RETRY_MAX : next;
         } else if (!operation.cancelled) {
-            if (reason instanceof TaskFailure task && task.isTemporary()) {
+            if (reason instanceof TaskFailure task && task.isWaiting()) {
+                explain(String.valueOf(reason.getMessage()));
+                pause(RETRY);
+            } else if (reason instanceof TaskFailure task && task.isTemporary()) {
                 LOG.info("Task {} will try again: {}", id(), reason.getMessage());
                 pause(RETRY);
             } else if (operation.step == Step.SHUTDOWN) {
@@ -373,6 +376,15 @@ final class ManagedTask {
 
     private void move(TaskState next, String message) {
         change(status.toBuilder().setMessage(message).clearErr(), next);
+    }
+
+    /** Tells why the task stays in its state, once for each reason. */
+    private void explain(String reason) {
+        if (!reason.equals(status.getErr())) {
+            LOG.warn("Task {} {}", id(), reason);
+            status = status.toBuilder().setErr(reason).build();
+            statusUnsaved = true;
+        }
     }
 
     private void fail(String reason) {

@@ -2,21 +2,32 @@ package io.skep.agent;
 
 /** Why an operation on a task failed; the message is for users. */
 public final class TaskFailure extends Exception {
-    private final boolean temporary;
+    private enum Kind {
+        FATAL,
+        TEMPORARY,
+        WAITING
+    }
 
-    private TaskFailure(String message, boolean temporary) {
+    private final Kind kind;
+
+    private TaskFailure(String message, Kind kind) {
         super(message);
-        this.temporary = temporary;
+        this.kind = kind;
     }
 
     /** Another try would not help: the task has failed. */
     public static TaskFailure fatal(String message) {
-        return new TaskFailure(message, false);
+        return new TaskFailure(message, Kind.FATAL);
     }
 
     /** Another try may help. */
     public static TaskFailure temporary(String message) {
-        return new TaskFailure(message, true);
+        return new TaskFailure(message, Kind.TEMPORARY);
+    }
+
+    /** As {@link #temporary}, but it may last until somebody helps, so the status of the task tells it. */
+    public static TaskFailure waiting(String message) {
+        return new TaskFailure(message, Kind.WAITING);
     }
 
     /**
@@ -30,10 +41,14 @@ public final class TaskFailure extends Exception {
                 exitCode == 0 && !reason.isEmpty()
                         ? "task: " + reason
                         : "task: non-zero exit (" + exitCode + ")" + (reason.isEmpty() ? "" : ": " + reason),
-                false);
+                Kind.FATAL);
     }
 
     public boolean isTemporary() {
-        return temporary;
+        return kind != Kind.FATAL;
+    }
+
+    boolean isWaiting() {
+        return kind == Kind.WAITING;
     }
 }

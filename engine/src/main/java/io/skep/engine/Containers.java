@@ -260,6 +260,11 @@ public final class Containers {
         }
     }
 
+    /** Fails as UNAVAILABLE while one of the {@code Mounts} lies in a shared file system that is not mounted. */
+    public void requireMountSources(HostConfig host) {
+        parts.mounts().requireSources(host);
+    }
+
     /** Returns, for users, which of these limits cannot be set on this machine: a container runs without them. */
     public List<String> discarded(Resources asked) {
         List<String> discarded = new ArrayList<>();

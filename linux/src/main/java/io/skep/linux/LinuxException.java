@@ -33,6 +33,7 @@ public final class LinuxException extends IOException {
     public static final int EAFNOSUPPORT = 97;
     public static final int EADDRINUSE = 98;
     public static final int EADDRNOTAVAIL = 99;
+    public static final int ENOTCONN = 107;
 
     private final int number;
 
@@ -70,6 +71,11 @@ public final class LinuxException extends IOException {
             case EADDRINUSE -> "address already in use";
             case EADDRNOTAVAIL -> "cannot assign requested address";
             case 101 -> "network is unreachable";
+            case ENOTCONN -> "transport endpoint is not connected";
+            case 110 -> "connection timed out";
+            case 111 -> "connection refused";
+            case 113 -> "no route to host";
+            case 116 -> "stale file handle";
             default -> "error " + number;
         };
     }

@@ -5,9 +5,11 @@ import io.skep.agent.Operation;
 import io.skep.agent.TaskFailure;
 import io.skep.common.EngineException;
 import io.skep.engine.Container;
+import io.skep.engine.Containers;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.CreateContainer;
+import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Mount;
 import io.skep.engine.record.PortBindings;
 import io.skep.wire.PortConfig;
@@ -159,6 +161,7 @@ final class EngineController implements Controller {
             return;
         }
         TaskContainer wanted = TaskContainer.of(task, executor.node());
+        requireMountSources(wanted.create().getHostConfig(), cancellation);
         String failure = pull(wanted, cancellation);
         cancellation.check();
         List<Mount> files = executor.files().write(task, executor.node());
@@ -175,6 +178,21 @@ final class EngineController implements Controller {
         } catch (EngineException e) {
             if (e.kind() == EngineException.Kind.NOT_FOUND && !failure.isEmpty()) {
                 throw TaskFailure.fatal(e.text() + " (" + failure + ")");
+            }
+            throw e;
+        }
+    }
+
+    /** Comes before all else, so that a task which waits for days neither asks a registry nor writes meanwhile. */
+    private void requireMountSources(HostConfig host, Cancellation cancellation)
+            throws TaskFailure, IOException, InterruptedException {
+        Containers containers = executor.containers();
+        try {
+            cancellation.interruptibly(now -> containers.requireMountSources(host));
+        } catch (EngineException e) {
+            cancellation.check();
+            if (e.kind() == EngineException.Kind.UNAVAILABLE) {
+                throw TaskFailure.waiting("waits: " + e.text());
             }
             throw e;
         }
@@ -202,6 +220,7 @@ final class EngineController implements Controller {
     private void startNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         Container found = require();
         if (found.record().getState().getStatus() == ContainerStatus.CREATED) {
+            requireMountSources(found.record().getHostConfig(), cancellation);
             cancellation.check();
             executor.files().write(task, executor.node());
             executor.place().apply();

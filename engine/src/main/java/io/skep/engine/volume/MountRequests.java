@@ -338,6 +338,7 @@ final class MountRequests {
             }
         }
         if (!mount.getBindOptions().getCreateMountpoint() && !Files.exists(Path.of(mount.getSource()))) {
+            SharedFolders.OF_HOST.requireMounted(mount.getSource());
             throw EngineException.invalid(prefix + "bind source path does not exist: " + mount.getSource());
         }
         if (options.getNonRecursive()) {

@@ -4,6 +4,7 @@ import io.skep.common.Mounted;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.file.MountedRoot;
 import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.MountPoint;
 import java.io.IOException;
 import java.util.List;
@@ -13,6 +14,9 @@ import java.util.function.Function;
 public interface MountSource {
     /** A container was there before this engine started: what it uses is in use. */
     void remember(ContainerRecord container);
+
+    /** Fails as UNAVAILABLE while one of the {@code Mounts} lies in a shared file system that is not mounted. */
+    void requireSources(HostConfig host);
 
     /**
      * Decides what is mounted where and makes the volumes that are not there, when a container is created.

@@ -1,11 +1,14 @@
 package io.skep.engine.volume;
 
+import io.skep.common.EngineException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -61,6 +64,31 @@ final class NetworkShares {
         } catch (UnknownHostException e) {
             throw new IOException(
                     "error resolving passed in network volume address: lookup " + host + ": no such host", e);
+        }
+    }
+
+    /** What asks a server by way of the kernel. */
+    interface Call {
+        void run() throws IOException;
+    }
+
+    /** Does what may wait in the kernel for long on a thread of its own, as virtual threads share a few. */
+    static void apart(Call call) throws IOException {
+        FutureTask<Boolean> task = new FutureTask<>(() -> {
+            call.run();
+            return true;
+        });
+        Thread.ofPlatform().name("volume-mount").daemon().start(task);
+        try {
+            task.get();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof EngineException refusal) {
+                throw refusal;
+            }
+            throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("the server has not answered yet", e);
         }
     }
 

@@ -11,6 +11,7 @@ import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Driver;
+import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.MountRequests.Wanted;
@@ -75,6 +76,19 @@ public final class VolumeMounts implements MountSource {
     @Override
     public void remember(ContainerRecord container) {
         Volumes.of(container).forEach(name -> volumes.use(name, container.getId()));
+    }
+
+    @Override
+    public void requireSources(HostConfig host) {
+        for (var mount : host.getMountsList()) {
+            if (mount.getType().equals("bind")) {
+                SharedFolders.OF_HOST.requireMounted(mount.getSource());
+            } else if (mount.getType().equals("volume")) {
+                volumes.requireSource(
+                        mount.getSource(),
+                        mount.getVolumeOptions().getDriverConfig().getOptionsMap());
+            }
+        }
     }
 
     @Override
@@ -197,6 +211,7 @@ public final class VolumeMounts implements MountSource {
     }
 
     private static Mounted bind(MountPoint point) {
+        SharedFolders.OF_HOST.requireMounted(point.getSource());
         Path source = Path.of(point.getSource());
         if (!Files.exists(source)) {
             if (!point.getMakesSource()) {
@@ -301,7 +316,7 @@ public final class VolumeMounts implements MountSource {
     public void resume(ContainerRecord container) {
         for (MountPoint point : container.getMountsList()) {
             if (point.getType().equals("volume")) {
-                volumes.mount(point.getName(), container.getId(), attributes(container, point));
+                volumes.hold(point.getName(), container.getId(), attributes(container, point));
             }
         }
     }
@@ -357,15 +372,33 @@ public final class VolumeMounts implements MountSource {
                     .sorted(Comparator.comparingInt(
                             each -> Path.of(each.getDestination()).getNameCount()))
                     .toList()) {
-                @Nullable String source = point.getType().equals("tmpfs") ? null : point.getSource();
-                if (source != null && point.getSubpath().isEmpty() && Files.exists(Path.of(source))) {
-                    opened.bind(Path.of(source), point.getDestination(), readOnly || !point.getWritable());
+                @Nullable Path source = source(container, point);
+                if (source != null) {
+                    opened.bind(source, point.getDestination(), readOnly || !point.getWritable());
                 }
             }
             return opened;
         } catch (IOException | RuntimeException e) {
             opened.close();
             throw e;
+        } finally {
+            // The binds keep what they need.
+            deactivate(container);
         }
+    }
+
+    /** Returns where the files of a mount are for a container that does not run, or null when it has none. */
+    private @Nullable Path source(ContainerRecord container, MountPoint point) {
+        return switch (point.getType()) {
+            case "tmpfs" -> null;
+            case "bind" -> {
+                SharedFolders.OF_HOST.requireMounted(point.getSource());
+                Path source = Path.of(point.getSource());
+                yield Files.exists(source) ? source : null;
+            }
+            default ->
+                Path.of(volume(container, point, container.getMountsList().indexOf(point))
+                        .source());
+        };
     }
 }

@@ -9,6 +9,7 @@ import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.record.VolumeUsage;
 import io.skep.linux.AtomicFiles;
+import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -30,10 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -370,22 +368,42 @@ public final class Volumes {
         try {
             Volume volume = require(name);
             Path data = Path.of(volume.getMountpoint());
-            if (volume.getOptionsMap().containsKey("device") && !Mountings.isMounted(data)) {
-                mount(data, volume.getOptionsMap());
-            }
-            lock.lock();
-            try {
-                if (mounted.computeIfAbsent(name, key -> new TreeSet<>()).add(containerId)) {
-                    tell("mount", name, attributes);
+            if (volume.getOptionsMap().containsKey("device")) {
+                requireSource(volume.getOptionsMap());
+                NetworkShares.apart(() -> dropIfDead(data));
+                if (!Mountings.isMounted(data)) {
+                    mount(data, volume.getOptionsMap());
                 }
-            } finally {
-                lock.unlock();
             }
+            hold(name, containerId, attributes);
             return data;
         } catch (IOException e) {
             throw EngineException.internal("volume " + name + " cannot be mounted: " + e.getMessage(), e);
         } finally {
             own.unlock();
+        }
+    }
+
+    /** A container has a volume mounted, which stays so until its end. */
+    void hold(String name, String containerId, Map<String, String> attributes) {
+        lock.lock();
+        try {
+            if (mounted.computeIfAbsent(name, key -> new TreeSet<>()).add(containerId)) {
+                tell("mount", name, attributes);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** A bind of a FUSE mount whose program has died stays dead, also when that is mounted anew. */
+    private static void dropIfDead(Path data) throws IOException {
+        try {
+            LinuxFiles.close(LinuxFiles.open(data, LinuxFiles.O_RDONLY | LinuxFiles.O_DIRECTORY));
+        } catch (LinuxException e) {
+            if (e.number() == LinuxException.ENOTCONN) {
+                LinuxFiles.unmount(data, LinuxFiles.MNT_DETACH);
+            }
         }
     }
 
@@ -395,10 +413,8 @@ public final class Volumes {
         String details = options.getOrDefault("o", "");
         try {
             if (NetworkShares.isOne(type)) {
-                apart(() -> {
-                    Mountings.mount(device, data, type, NetworkShares.options(type, device, details));
-                    return true;
-                });
+                NetworkShares.apart(
+                        () -> Mountings.mount(device, data, type, NetworkShares.options(type, device, details)));
             } else {
                 Mountings.mount(device, data, type, List.of(details.split(",", -1)));
             }
@@ -406,22 +422,38 @@ public final class Volumes {
             throw EngineException.internal(
                     "error while mounting volume '" + data + "': failed to mount local volume: mount " + device + ":"
                             + data + (details.isEmpty() ? "" : ", data: " + NetworkShares.withoutPassword(details))
-                            + ": " + e.getMessage(),
+                            + ": " + e.getMessage() + advice(type, e),
                     e);
         }
     }
 
-    /** Does what may wait in the kernel for long on a thread of its own, as virtual threads share a few. */
-    private static void apart(Callable<Boolean> action) throws IOException {
-        FutureTask<Boolean> task = new FutureTask<>(action);
-        Thread.ofPlatform().name("volume-mount").daemon().start(task);
+    private static String advice(String type, IOException failure) {
+        return failure instanceof LinuxException refusal && refusal.number() == LinuxException.ENODEV
+                ? "; the kernel has no file system \"" + type + "\": install its module, or, if a program mounts it,"
+                        + " put it into /etc/fstab and bind its folder"
+                : "";
+    }
+
+    /**
+     * Makes sure that the folder which a volume binds, if it does, is no bare mount point.
+     *
+     * @param options what the volume will be made with unless it is there
+     */
+    void requireSource(String name, Map<String, String> options) {
+        Volume there;
+        lock.lock();
         try {
-            task.get();
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("the server has not answered yet", e);
+            there = byName.get(name);
+        } finally {
+            lock.unlock();
+        }
+        requireSource(there == null ? options : there.getOptionsMap());
+    }
+
+    private static void requireSource(Map<String, String> options) {
+        String device = options.get("device");
+        if (device != null && !NetworkShares.isOne(options.getOrDefault("type", ""))) {
+            SharedFolders.OF_HOST.requireMounted(device);
         }
     }
 

@@ -1,0 +1,93 @@
+package io.skep.engine.volume;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * A file system that this machine is set up to mount, by a line of its fstab or by a mount unit of systemd.
+ *
+ * @param options with commas between
+ * @param origin the file that says so
+ */
+record DeclaredMount(Path target, String type, String options, Path origin) {
+    private static final Set<String> CLUSTER_TYPES =
+            Set.of("glusterfs", "ceph", "gfs2", "ocfs2", "lustre", "beegfs", "moosefs", "lizardfs", "davfs", "fuse");
+
+    /** Returns whether it needs the network or a program, and so may come later than the engine. */
+    boolean isShared() {
+        return NetworkShares.isOne(type)
+                || CLUSTER_TYPES.contains(type)
+                || type.startsWith("fuse.")
+                || List.of(options.split(",", -1)).contains("_netdev");
+    }
+
+    /**
+     * Reads all declarations; what names no absolute mount point is passed over.
+     *
+     * @param settings the machine's {@code /etc}
+     */
+    static List<DeclaredMount> all(Path settings) throws IOException {
+        List<DeclaredMount> all = new ArrayList<>();
+        Path table = settings.resolve("fstab");
+        for (String line : lines(table)) {
+            String[] fields = line.split("\\s+", -1);
+            if (fields.length >= 3) {
+                String target =
+                        fields[1].replace("\\040", " ").replace("\\011", "\t").replace("\\134", "\\");
+                add(all, target, fields[2], fields.length > 3 ? fields[3] : "", table);
+            }
+        }
+        Path folder = settings.resolve("systemd/system");
+        if (Files.isDirectory(folder)) {
+            try (DirectoryStream<Path> units = Files.newDirectoryStream(folder, "*.mount")) {
+                for (Path unit : units) {
+                    Map<String, String> keys = keys(unit);
+                    add(
+                            all,
+                            keys.getOrDefault("Where", ""),
+                            keys.getOrDefault("Type", ""),
+                            keys.getOrDefault("Options", ""),
+                            unit);
+                }
+            }
+        }
+        return all;
+    }
+
+    private static void add(List<DeclaredMount> all, String target, String type, String options, Path origin) {
+        if (target.startsWith("/") && target.indexOf(0) < 0) {
+            all.add(new DeclaredMount(Path.of(target).normalize(), type, options, origin));
+        }
+    }
+
+    private static Map<String, String> keys(Path unit) throws IOException {
+        Map<String, String> keys = new HashMap<>();
+        for (String line : lines(unit)) {
+            String[] pair = line.split("=", 2);
+            if (pair.length == 2) {
+                keys.put(pair[0].strip(), pair[1].strip());
+            }
+        }
+        return keys;
+    }
+
+    /** Returns the lines that are no comments, whatever those are encoded in; a masked unit has none. */
+    private static List<String> lines(Path file) throws IOException {
+        if (!Files.isRegularFile(file)) {
+            return List.of();
+        }
+        return new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+                .lines()
+                .map(String::strip)
+                .filter(line -> !line.startsWith("#"))
+                .toList();
+    }
+}

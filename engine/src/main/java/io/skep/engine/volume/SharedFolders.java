@@ -1,0 +1,106 @@
+package io.skep.engine.volume;
+
+import io.skep.common.EngineException;
+import io.skep.engine.file.Mountings;
+import io.skep.linux.LinuxException;
+import io.skep.linux.LinuxFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Keeps containers from the bare mount points of cluster and network file systems.
+ *
+ * <p>Before such a file system is mounted its mount point is an ordinary folder. A container that got it would find its
+ * data gone and write new data to this machine's disk, where the mount hides them later. Which folders are mount points
+ * is read from the machine's settings each time ({@link DeclaredMount}).
+ */
+final class SharedFolders {
+    static final SharedFolders OF_HOST = new SharedFolders(Path.of("/etc"));
+
+    /** As many as the kernel follows. */
+    private static final int LINKS_MAX = 40;
+
+    private final Path settings;
+
+    /** @param settings the machine's {@code /etc} */
+    SharedFolders(Path settings) {
+        this.settings = settings;
+    }
+
+    /**
+     * Makes sure that the shared file systems which a path lies in are mounted. The path need not exist.
+     *
+     * @throws EngineException UNAVAILABLE when one is not
+     */
+    void requireMounted(String source) {
+        try {
+            List<DeclaredMount> shared = DeclaredMount.all(settings).stream()
+                    .filter(DeclaredMount::isShared)
+                    .toList();
+            if (shared.isEmpty() || !source.startsWith("/")) {
+                return;
+            }
+            NetworkShares.apart(() -> {
+                List<Path> points = shared.stream().map(DeclaredMount::target).toList();
+                Path real = resolve(Path.of(source), points);
+                for (DeclaredMount mount : shared) {
+                    Path target = resolve(mount.target(), points);
+                    if (real.startsWith(target)) {
+                        require(mount, target);
+                    }
+                }
+            });
+        } catch (IOException e) {
+            throw EngineException.internal("whether " + source + " is mounted cannot be told: " + e.getMessage(), e);
+        }
+    }
+
+    private static void require(DeclaredMount mount, Path target) throws IOException {
+        String declared = " (" + (mount.type().isEmpty() ? "" : mount.type() + " ") + "in " + mount.origin() + ")";
+        if (!Mountings.isMounted(target)) {
+            throw new EngineException(
+                    EngineException.Kind.UNAVAILABLE,
+                    target + " is not mounted" + declared + ": mount it on this node, or remove it from there");
+        }
+        try {
+            // This sets an automount off, and finds a FUSE mount whose program has died.
+            LinuxFiles.close(LinuxFiles.open(target, LinuxFiles.O_RDONLY | LinuxFiles.O_NONBLOCK));
+        } catch (LinuxException e) {
+            // A server that refuses root has answered.
+            if (e.number() != LinuxException.EACCES && e.number() != LinuxException.EPERM) {
+                throw new EngineException(
+                        EngineException.Kind.UNAVAILABLE,
+                        target + " does not answer" + declared + ": " + e.getMessage()
+                                + "; check its servers, or mount it anew on this node",
+                        e);
+            }
+        }
+    }
+
+    /**
+     * Follows links, also those whose end is not there yet.
+     *
+     * @param points are not looked at while mounted: a server that hangs shall hold up its own users only
+     */
+    private static Path resolve(Path path, List<Path> points) throws IOException {
+        Path rest = path;
+        Path real = Path.of("/");
+        int links = 0;
+        int next = 0;
+        while (next < rest.getNameCount()) {
+            Path step = real.resolve(rest.getName(next++)).normalize();
+            boolean mounted = points.contains(step) && Mountings.isMounted(step);
+            if (!mounted && Files.isSymbolicLink(step) && links++ < LINKS_MAX) {
+                Path end = real.resolve(Files.readSymbolicLink(step));
+                rest = next < rest.getNameCount() ? end.resolve(rest.subpath(next, rest.getNameCount())) : end;
+                real = Path.of("/");
+                next = 0;
+            } else {
+                real = step;
+            }
+        }
+        return real;
+    }
+}

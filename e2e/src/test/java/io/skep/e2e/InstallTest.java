@@ -11,24 +11,92 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the README says of an installation on machines of one's own: archive, certificates, service, first command. */
 class InstallTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
+    private static final boolean ARM = System.getProperty("os.arch").equals("aarch64");
+    private static final String ARCHIVE = ARM ? "skep-arm64.tar.gz" : "skep-x64.tar.gz";
+    private static final String PACKAGE = ARM ? "skep-arm64.deb" : "skep-amd64.deb";
 
     @TempDir
-    private Path folder;
+    private static Path folder;
+
+    @BeforeAll
+    static void makePackages() {
+        assertThat(shell(HOME + "/bin/package --with-java --deb " + folder + "/skep.tar.gz")
+                        .lines())
+                .containsExactly(folder + "/skep.tar.gz", folder + "/" + ARCHIVE, folder + "/" + PACKAGE);
+    }
+
+    @Test
+    void theDebianPackageIsInstalledUsedOverSshUpgradedAndPurged() throws IOException {
+        try (Lab lab = new Lab("deb", "10.62.3")) {
+            DebianBoard board = new DebianBoard(lab);
+            Files.copy(folder.resolve(PACKAGE), board.folder().resolve("skep.deb"));
+            assertThat(board.shell("dpkg --install skep.deb 2>&1").expect()).doesNotContain("skep: ");
+            assertThat(board.shell("systemctl is-enabled skepd.{socket,service}; systemctl is-active skepd")
+                            .lines())
+                    .containsExactly("enabled", "enabled", "active");
+
+            assertThat(board.docker("ps").expectFailure()).contains("Permission denied");
+            board.shell("usermod --append --groups skep pi").expect();
+            board.docker("load", "-i", lab.image().toString()).expect();
+            // The end of the input has to arrive, and the output after it.
+            assertThat(board.docker("run", "--rm", "-i", "bb:1", "sh", "-c", "cat; echo ended")
+                            .expect())
+                    .isEqualTo("ended");
+
+            upgradeKeepsContainersAndSettings(board);
+
+            board.shell("dpkg --purge skep").expect();
+            assertThat(board.shell("systemctl is-active skepd.{socket,service}").out())
+                    .isEqualTo("inactive\ninactive\n");
+            assertThat(board.shell(
+                                    "ls -d /usr/lib/skep /usr/bin/{skep*,docker} /etc/skep/* /etc/systemd/system/*/skep*")
+                            .out())
+                    .isEmpty();
+            assertThat(board.folder().resolve("data")).isNotEmptyDirectory();
+        }
+    }
+
+    private static void upgradeKeepsContainersAndSettings(DebianBoard board) {
+        board.docker("run", "-d", "--name=web", "-p=8080:80", "bb:1", "httpd", "-f", "-h", "/etc")
+                .expect();
+        String state = "--format={{.State.Status}} {{.State.Pid}} {{.State.StartedAt}}";
+        String before = board.docker("inspect", state, "web").expect();
+
+        // A later build of the same sources differs by its number alone.
+        String build = board.shell("cat /usr/lib/skep/program/current").expect();
+        String later = build + "1";
+        assertThat(board.shell("""
+                echo '{"labels": ["shelf=top"]}' >/etc/skep/daemon.json
+                dpkg-deb --raw-extract skep.deb /tmp/later
+                mv /tmp/later/usr/lib/skep/packed/{%1$s,%2$s}
+                sed -i s/%1$s/%2$s/ /tmp/later/DEBIAN/control
+                dpkg-deb -Znone --build /tmp/later
+                dpkg --install /tmp/later.deb 2>&1
+                """.formatted(build, later)).expect()).doesNotContain("skep: ");
+
+        assertThat(board.shell("readlink /proc/$(systemctl show --value -p MainPID skepd)/exe")
+                        .expect())
+                .isEqualTo("/usr/lib/skep/program/" + later + "/java/bin/java");
+        assertThat(board.docker("inspect", state, "web").expect())
+                .startsWith("running")
+                .isEqualTo(before);
+        assertThat(board.shell("curl -sS -m 10 http://127.0.0.1:8080/passwd").expect())
+                .startsWith("root:");
+        assertThat(board.docker("info", "--format={{.Labels}}").expect()).contains("shelf=top");
+        board.docker("rm", "--force", "web").expect();
+    }
 
     @Test
     void archiveAndCertificatesMakeAManagerThatServesItsClient() throws Exception {
-        String architecture = System.getProperty("os.arch").equals("aarch64") ? "arm64" : "x64";
-        Path archive = folder.resolve("skep-" + architecture + ".tar.gz");
-        // The second one has Java inside; what follows runs with that.
-        assertThat(shell(HOME + "/bin/package --with-java " + folder + "/skep.tar.gz 2>/dev/null")
-                        .lines())
-                .containsExactly(folder + "/skep.tar.gz", archive.toString());
+        // It has Java inside; what follows runs with that.
+        Path archive = folder.resolve(ARCHIVE);
         shell("tar -xz <" + archive);
         assertThat(shell("env -i PATH=/usr/bin:/bin bash -c '. $PWD/skep/bin/lib/common; find_jdk; echo $JAVA_HOME'"))
                 .startsWith(folder + "/skep/program/");
@@ -80,7 +148,7 @@ class InstallTest {
     }
 
     /** Runs a line of bash in the folder, as machines without Maven would. */
-    private String shell(String line) {
+    private static String shell(String line) {
         return Shell.run(Duration.ofMinutes(5), Map.of(), List.of("bash", "-c", "cd " + folder + " && " + line))
                 .expect();
     }

@@ -126,6 +126,11 @@ public final class Agent implements AutoCloseable {
         renewal.managerAnswers();
     }
 
+    /** Returns, for users, why its certificate keeps this node out of its swarm; empty when it does not. */
+    public String certificateProblem() {
+        return renewal.problem();
+    }
+
     /** Ends the session and all threads; tasks are left to their runner. Waits up to 5 s. */
     @Override
     public void close() {

@@ -45,6 +45,7 @@ final class CertificateRenewal {
     private final BlockingQueue<Boolean> wakes = new ArrayBlockingQueue<>(1);
     private final BlockingQueue<Boolean> chances = new ArrayBlockingQueue<>(1);
     private volatile boolean forced;
+    private volatile boolean failing;
     private volatile @Nullable NodeRole expectedRole;
 
     CertificateRenewal(
@@ -83,6 +84,20 @@ final class CertificateRenewal {
         }
     }
 
+    /** Returns the way out for a worker whose certificate has expired and was not renewed; else nothing. */
+    String problem() {
+        NodeCredentials now = credentials.current();
+        Instant end = now.leaf().getNotAfter().toInstant();
+        // Managers are among those of Skep only, and must not be told to leave.
+        if (!failing
+                || now.identity().role() != NodeRole.WORKER
+                || !clock.instant().isAfter(end)) {
+            return "";
+        }
+        return "the certificate of this node expired on " + end + ". Managers of Skep renew it as soon as one answers."
+                + " Those of Docker never do: use \"docker swarm leave\", and \"docker swarm join\" to come back";
+    }
+
     /** Renews until the thread is interrupted. */
     void run() throws InterruptedException {
         int failures = 0;
@@ -95,8 +110,14 @@ final class CertificateRenewal {
             try {
                 renew();
                 failures = 0;
+                failing = false;
             } catch (StatusRuntimeException | CredentialException | IOException e) {
-                LOG.warn("The certificate of this node could not be renewed: {}", e.getMessage());
+                failing = true;
+                String problem = problem();
+                LOG.warn(
+                        "The certificate of this node could not be renewed: {}{}",
+                        e.getMessage(),
+                        problem.isEmpty() ? "" : "; " + problem);
                 failures++;
             }
         }

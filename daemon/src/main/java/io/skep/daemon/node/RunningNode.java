@@ -101,7 +101,7 @@ final class RunningNode implements AutoCloseable {
     private final Thread reconciler;
     private final List<Thread> helpers = new ArrayList<>();
     private final @Nullable FileTaskStore tasks;
-    private @Nullable Agent agent;
+    private volatile @Nullable Agent agent;
     private Setup setup;
     private List<Peer> savedManagers = List.of();
     private volatile @Nullable Manager manager;
@@ -315,7 +315,8 @@ final class RunningNode implements AutoCloseable {
     }
 
     String error() {
-        return error;
+        Agent now = agent;
+        return error.isEmpty() && now != null ? now.certificateProblem() : error;
     }
 
     @Nullable

@@ -1,0 +1,70 @@
+package io.skep.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.skep.certs.CertificateRequest;
+import io.skep.certs.NodeCredentialStore;
+import io.skep.certs.NodeCredentials;
+import io.skep.certs.RootCertificateAuthority;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** A worker of Skep that slept until its certificate expired, under a manager of Docker, which renews no such one. */
+@ExtendWith(Evidence.class)
+class ExpiredWorkerTest {
+    private final Lab lab = new Lab("expir", "10.62.2");
+    private final Instant issued = Instant.now().minus(Duration.ofDays(400));
+    private final RootCertificateAuthority authority = RootCertificateAuthority.create(issued);
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    @Test
+    void itNamesTheWayBackAndThatWorks() throws Exception {
+        Swarm swarm = new Swarm(lab);
+        Host manager = lab.addNewerDocker(1);
+        manager.start(Engine.DOCKER);
+        swarm.init(manager);
+        Path root = Files.write(
+                lab.state().resolve("root.pem"), authority.certificatePem().toByteArray());
+        Path key =
+                Files.write(lab.state().resolve("key.pem"), authority.keyPem().toByteArray());
+        manager.docker("swarm", "ca", "--rotate", "--quiet", "--ca-cert=" + root, "--ca-key=" + key)
+                .expect();
+        Host worker = lab.add(2);
+        worker.start(Engine.SKEP);
+        swarm.join(worker, "worker");
+
+        worker.stop();
+        expireCertificate(worker);
+        worker.restart();
+
+        Await.until("the worker tells", Swarm.SOON, () -> state(worker).startsWith("error"), () -> state(worker));
+        assertThat(state(worker)).contains("expired on", "docker swarm leave", "docker swarm join");
+        worker.docker("swarm", "leave").expect();
+        swarm.join(worker, "worker");
+        assertThat(state(worker)).isEqualTo("active");
+    }
+
+    private void expireCertificate(Host host) throws Exception {
+        NodeCredentialStore store = new NodeCredentialStore(host.folder().resolve("data/swarm/certificates"));
+        NodeCredentials before = ((NodeCredentialStore.Stored.Ready) store.load(null)).credentials();
+        CertificateRequest request = CertificateRequest.generate();
+        ByteString chain =
+                authority.sign(request.pem(), before.identity(), RootCertificateAuthority.DEFAULT_VALIDITY, issued);
+        store.save(before.renewed(chain, request, issued), null);
+    }
+
+    private static String state(Host host) {
+        return host.docker("info", "--format", "{{.Swarm.LocalNodeState}} {{.Swarm.Error}}")
+                .expect();
+    }
+}

@@ -19,6 +19,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.UnaryOperator;
@@ -267,7 +268,7 @@ final class BuildEndpoints {
                     ? Base64.getUrlEncoder()
                             .encodeToString(JsonOut.object(out -> all.object(name)
                                     .fields()
-                                    .forEach((key, value) -> out.text(key, String.valueOf(value)))))
+                                    .forEach((key, value) -> out.text(key, Objects.toString(value, "")))))
                     : "";
         };
     }

@@ -90,7 +90,7 @@ final class ExecEndpoints {
         }
     }
 
-    private Reply resize(Call call) {
+    private Reply resize(Call call) throws InterruptedException {
         Exec exec = gate.execs().require(call.path("id"));
         exec.resize(ContainerEndpoints.size(call, "h"), ContainerEndpoints.size(call, "w"));
         return Reply.empty(200);

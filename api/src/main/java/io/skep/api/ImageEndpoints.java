@@ -1,5 +1,7 @@
 package io.skep.api;
 
+import io.skep.engine.Container;
+import io.skep.engine.record.Config;
 import io.skep.engine.record.ImageInspect;
 import io.skep.engine.record.ImageSummary;
 import io.skep.image.ImageProgress;
@@ -195,8 +197,10 @@ final class ImageEndpoints {
     }
 
     private Reply commit(Call call) throws InterruptedException {
+        Container container = gate.containers().require(call.query("container"));
         String id = images().commit(
-                        gate.containers().require(call.query("container")),
+                        container,
+                        container.configWith(RecordJson.read(call, Config.getDefaultInstance())),
                         call.query("repo"),
                         call.query("tag"),
                         call.query("author"),
@@ -242,9 +246,6 @@ final class ImageEndpoints {
     private Reply save(Call call, List<String> names) {
         Images images = images();
         List<String> platforms = platforms(call);
-        if (names.isEmpty()) {
-            throw new ApiException(400, "names of images are wanted");
-        }
         images.requireAll(names, platforms);
         return new Reply.Streamed(200, "application/x-tar", out -> {
             try (OutputStream pieces = BodyOutput.gathering(out)) {

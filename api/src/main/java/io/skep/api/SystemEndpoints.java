@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /_ping}, {@code /version}, {@code /info} and {@code /system/df}. */
 final class SystemEndpoints {
+    /** Stands where Docker names its Go, which clients expect to be something. */
+    private static final String LANGUAGE = "java" + Runtime.version().feature();
+
     private static final Set<String> DISK_USERS = Set.of("container", "image", "volume", "build-cache");
 
     private final EngineInfo engine;
@@ -71,7 +74,7 @@ final class SystemEndpoints {
         details.put("BuildTime", engine.buildTime());
         details.put("Experimental", "false");
         details.put("GitCommit", engine.commit());
-        details.put("GoVersion", "");
+        details.put("GoVersion", LANGUAGE);
         details.put("JavaVersion", Runtime.version().toString());
         details.put("KernelVersion", Host.kernelVersion());
         details.put("MinAPIVersion", ApiVersion.OLDEST.toString());
@@ -99,7 +102,7 @@ final class SystemEndpoints {
         out.text("ApiVersion", ApiVersion.NEWEST.toString());
         out.text("MinAPIVersion", ApiVersion.OLDEST.toString());
         out.text("GitCommit", engine.commit());
-        out.text("GoVersion", "");
+        out.text("GoVersion", LANGUAGE);
         out.text("Os", Host.osType());
         out.text("Arch", Host.goArchitecture());
         out.textOrOmit("KernelVersion", Host.kernelVersion());
@@ -142,9 +145,9 @@ final class SystemEndpoints {
             out.flag("BridgeNfIp6tables", true);
         }
         out.flag("Debug", engine.debug().getAsBoolean());
-        out.number("NFd", 0);
+        out.number("NFd", Machine.ownDescriptors());
         out.flag("OomKillDisable", described != null && !described.unifiedCgroups());
-        out.number("NGoroutines", 0);
+        out.number("NGoroutines", Machine.ownThreads());
         out.time(
                 "SystemTime",
                 Timestamp.newBuilder()

@@ -54,14 +54,32 @@ public final class ClientRequests {
             POST /containers/create?name=rq5 {"Image":"bb","Env":["Foo","PATH"]} -> 201 "Id"
             GET /containers/rq5/json -> 200 "Env":["Foo","PATH"]
 
+            # The body of a commit changes the image's configuration; the rest is the container's.
+            POST /commit?container=rq1&repo=rqc {"Labels":{"shelf":"top"},"WorkingDir":"/www"} -> 201 "Id"
+            GET /images/rqc/json -> 200 "shelf":"top"
+            GET /images/rqc/json -> 200 "WorkingDir":"/www"
+            GET /images/rqc/json -> 200 "Cmd":["sleep","100000"]
+            DELETE /images/rqc -> 200 "Deleted"
+
+            # Clients tell these apart by their status.
+            GET /images/get -> 200 manifest.json
+            POST /containers/rq1/unpause -> 500 is not paused
+
             # An image is the ancestor of those that are made of it.
             GET /containers/json?all=1&filters={"ancestor":["bb"]} -> 200 "/rq3"
             GET /containers/json?all=1&filters={"ancestor":["rqe"]} -> 200 !/rq5
             GET /containers/json?all=1&filters={"ancestor":["nobody"]} -> 200 =[]
 
             # What is shown of an engine and its containers.
+            GET /info -> 200 !"NFd":0
+            GET /info -> 200 !"NGoroutines":0
+            GET /version -> 200 !"GoVersion":""
             GET /version -> 200 "docker-init"
             GET /containers/rq1/json -> 200 "UpperDir":"/
+
+            # A limit that kernels have no more keeps no container from being made.
+            POST /containers/create?name=rq6 {"Image":"bb","HostConfig":{"KernelMemory":16777216}} -> 201 "Id"
+            DELETE /containers/rq6 -> 204
 
             # A string may be long.
             POST /containers/create?name=rq2 {"Image":"bb","Env":["A=$long"]} -> 201 "Id"

@@ -7,8 +7,10 @@ import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -167,6 +169,33 @@ final class ImageEndpointsTest {
             docker.ok("logout", closed.address);
             assertThat(docker.run("pull", name).err()).contains("no such bee");
             assertThat(docker.ok("rmi", name)).contains("Deleted: " + id);
+
+            buildWithNullsInTheCredentials(home, closed.address, name);
+            assertThat(docker.ok("image", "inspect", "--format={{.Id}}", name).strip())
+                    .isEqualTo(id);
+            docker.ok("rmi", "--force", "built", name);
         }
+    }
+
+    /** docker-java writes null for what it has not. */
+    private void buildWithNullsInTheCredentials(Path home, String registry, String base) throws Exception {
+        Files.writeString(home.resolve("Dockerfile"), "FROM " + base);
+        run("tar", "-C", home.toString(), "-cf", home + "/context.tar", "Dockerfile");
+        String credentials = """
+                {"%s": {"username": "bee", "password": "honey", "auth": null, "identitytoken": null, "registrytoken": null}}
+                """.formatted(registry);
+        run(
+                "curl",
+                "-sf",
+                "-o",
+                home + "/answer",
+                "--unix-socket",
+                served.socket().toString(),
+                "-H",
+                "X-Registry-Config: "
+                        + Base64.getUrlEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8)),
+                "--data-binary",
+                "@" + home + "/context.tar",
+                "http://localhost/build?t=built");
     }
 }

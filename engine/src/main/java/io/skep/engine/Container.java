@@ -161,6 +161,19 @@ public final class Container implements ImageOrigin {
         return record;
     }
 
+    /** Returns the configuration for an image of this container: what is asked for, and its own for the rest. */
+    public Config configWith(Config asked) {
+        Config own = record.getConfig();
+        Config.Builder merged = ContainerDefaults.config(asked, own).toBuilder();
+        if (asked.getOnBuildCount() == 0) {
+            merged.addAllOnBuild(own.getOnBuildList());
+        }
+        if (!asked.hasStopTimeout() && own.hasStopTimeout()) {
+            merged.setStopTimeout(own.getStopTimeout());
+        }
+        return merged.build();
+    }
+
     public ContainerLog log() {
         return log;
     }
@@ -995,7 +1008,8 @@ public final class Container implements ImageOrigin {
         lock.lock();
         try {
             if (status() != ContainerStatus.PAUSED) {
-                throw EngineException.conflict("Container " + id() + " is not paused");
+                // No conflict to Docker, and its clients go by that.
+                throw new EngineException(EngineException.Kind.INTERNAL, "Container " + id() + " is not paused");
             }
             tasks.resume(id());
             change(state -> state.setStatus(ContainerStatus.RUNNING));

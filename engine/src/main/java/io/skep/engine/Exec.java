@@ -22,6 +22,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -41,6 +42,7 @@ import org.slf4j.LoggerFactory;
 public final class Exec {
     private static final Logger LOG = LoggerFactory.getLogger(Exec.class);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration LAUNCH_TIMEOUT = Duration.ofSeconds(10);
     private static final int ID_BYTES = 32;
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final int START_FAILED_CODE = 126;
@@ -54,6 +56,7 @@ public final class Exec {
     private final Output output;
     private final ReentrantLock lock = new ReentrantLock();
     private final CompletableFuture<Integer> exit = new CompletableFuture<>();
+    private final CountDownLatch launched = new CountDownLatch(1);
     private final List<AutoCloseable> pipes = new ArrayList<>();
     private Pipes.@Nullable Writing input;
     private boolean started;
@@ -140,6 +143,7 @@ public final class Exec {
                 LOG.debug("the terminal of exec {} keeps its size: {}", id, e.text());
             }
         }
+        launched.countDown();
     }
 
     private int size(int index) {
@@ -227,6 +231,7 @@ public final class Exec {
         }
         over = parts.clock().instant();
         exit.complete(code);
+        launched.countDown();
     }
 
     private static Path folder(ContainerParts parts, String containerId, String execId) {
@@ -254,8 +259,9 @@ public final class Exec {
         }
     }
 
-    public void resize(int height, int width) {
-        if (!isRunning()) {
+    public void resize(int height, int width) throws InterruptedException {
+        // Clients tell the size as soon as their stream has begun, which is before the process has.
+        if (!launched.await(LAUNCH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) || !isRunning()) {
             throw EngineException.conflict("exec " + id + " is not running");
         }
         tasks.resize(container.id(), id, width, height);

@@ -169,6 +169,21 @@ final class ExecsTest {
     }
 
     @Test
+    void aSizeThatComesBeforeTheProcessWaitsForIt() throws Exception {
+        Exec exec = engine.life.execs.create(
+                container,
+                command("sh", "-c", "read go; [ \"$(stty size)\" = '44 111' ]")
+                        .setTty(true)
+                        .setAttachStdin(true)
+                        .build());
+        Thread starting = Thread.startVirtualThread(() -> exec.start(33, 99));
+        exec.resize(44, 111);
+        starting.join();
+        exec.feed(new byte[] {'\n'}, 0, 1);
+        assertThat(exec.exit().get(60, TimeUnit.SECONDS)).isZero();
+    }
+
+    @Test
     void aTerminalHasTheSizeThatIsSaid() throws Exception {
         Exec exec = engine.life.execs.create(
                 container,

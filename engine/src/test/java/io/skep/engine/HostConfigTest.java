@@ -118,7 +118,6 @@ final class HostConfigTest {
                             .addDeviceRequests(DeviceRequest.newBuilder()
                                     .setCount(-1)
                                     .addCapabilities(StringList.newBuilder().addValues("gpu")))),
-            Map.entry("KernelMemory", host -> resources(host).setKernelMemory(1 << 30)),
             Map.entry("KernelMemoryTCP", host -> resources(host).setKernelMemoryTcp(1 << 30)),
             Map.entry("CpuCount", host -> resources(host).setCpuCount(1)),
             Map.entry("CpuPercent", host -> resources(host).setCpuPercent(1)),
@@ -160,6 +159,12 @@ final class HostConfigTest {
         known.addAll(OF_NETWORKS);
         known.addAll(OF_CLIENTS);
         known.addAll(REFUSED.keySet());
+        known.add("KernelMemory");
+        assertThat(engine.life.containers.discarded(
+                        Resources.newBuilder().setKernelMemory(1 << 30).build()))
+                .singleElement()
+                .asString()
+                .endsWith("KernelMemory discarded.");
         Set<String> fields = new HashSet<>();
         for (FieldDescriptor field : HostConfig.getDescriptor().getFields()) {
             fields.add(field.getJsonName());

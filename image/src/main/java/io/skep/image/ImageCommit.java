@@ -28,7 +28,7 @@ final class ImageCommit {
      * @param name of the image, if it is to have one
      * @param changes instructions as in a Dockerfile
      */
-    record Wish(Optional<Reference> name, String author, String comment, List<String> changes) {}
+    record Wish(Optional<Reference> name, Config config, String author, String comment, List<String> changes) {}
 
     private final ImageStore store;
     private final ImageArchives archives;
@@ -40,7 +40,7 @@ final class ImageCommit {
 
     /** Makes the image and returns its id; nothing in the container should write meanwhile. */
     String of(ContainerRecord container, Wish wish, String created) throws InterruptedException {
-        Map<String, Object> config = config(container.getConfig(), ImageChanges.apply(wish.changes()));
+        Map<String, Object> config = config(wish.config(), ImageChanges.apply(wish.changes()));
         Variant base = store.find(container.getImageId()).variant();
         Lease lease = store.lease("commit " + UUID.randomUUID());
         try {

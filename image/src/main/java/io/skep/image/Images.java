@@ -6,6 +6,7 @@ import io.skep.common.EngineException;
 import io.skep.common.MediaTypes;
 import io.skep.containerd.Layers;
 import io.skep.containerd.Lease;
+import io.skep.engine.record.Config;
 import io.skep.engine.record.ImageDeletion;
 import io.skep.engine.record.ImageDescriptor;
 import io.skep.engine.record.ImageGraphDriver;
@@ -324,6 +325,7 @@ public final class Images {
     /**
      * Makes an image of what a container has become.
      *
+     * @param config what containers of the image do, before the changes
      * @param repository a name, or empty for none
      * @param pause whether nothing in the container may run meanwhile
      * @param changes instructions as in a Dockerfile
@@ -331,6 +333,7 @@ public final class Images {
      */
     public String commit(
             ImageOrigin container,
+            Config config,
             String repository,
             String tag,
             String author,
@@ -344,7 +347,7 @@ public final class Images {
             id = new ImageCommit(store, archives)
                     .of(
                             container.record(),
-                            new ImageCommit.Wish(name, author, comment, changes),
+                            new ImageCommit.Wish(name, config, author, comment, changes),
                             clock.instant().toString());
         }
         String shown = name.map(Reference::familiar).orElse("");

@@ -32,6 +32,24 @@ public final class Machine {
         return System.getProperty("skep.architecture", System.getProperty("os.arch", ""));
     }
 
+    /** How many files this process has open; 0 where the system does not tell. */
+    public static long ownDescriptors() {
+        return entries(Path.of("/proc/self/fd"));
+    }
+
+    /** How many threads of the system this process has; 0 where the system does not tell. */
+    public static long ownThreads() {
+        return entries(Path.of("/proc/self/task"));
+    }
+
+    private static long entries(Path folder) {
+        try (var entries = Files.list(folder)) {
+            return entries.count();
+        } catch (IOException e) {
+            return 0;
+        }
+    }
+
     /** The memory of this machine, whatever of it this process may use. */
     public static long memoryBytes() {
         try (var lines = Files.lines(Path.of("/proc/meminfo"))) {

@@ -120,6 +120,10 @@ public record Controllers(
             discarded.accept("Your kernel does not support swap limit capabilities or the cgroup is not mounted."
                     + " Memory limited without swap.");
         }
+        if (asked.getKernelMemory() > 0) {
+            possible.clearKernelMemory();
+            discarded.accept("Kernels count their own memory as part of Memory. KernelMemory discarded.");
+        }
         if (!memoryHabits && asked.hasMemorySwappiness() && asked.getMemorySwappiness() >= 0) {
             possible.clearMemorySwappiness();
             discarded.accept("Your kernel does not support memory swappiness capabilities or the cgroup is not mounted."

@@ -115,7 +115,6 @@ public final class HostConfigRules {
         if (swappiness < -1 || swappiness > 100) {
             throw EngineException.invalid("Invalid value: " + swappiness + ", valid memory swappiness range is 0-100");
         }
-        refuse(asked.getKernelMemory() > 0, "KernelMemory", "kernels have it no more, it is part of Memory");
         refuse(unifiedCgroups && asked.getKernelMemoryTcp() > 0, "KernelMemoryTCP", "control groups v2 have none");
         refuse(asked.getCpuCount() != 0, "CpuCount", "it is for Windows, use NanoCpus");
         refuse(asked.getCpuPercent() != 0, "CpuPercent", "it is for Windows, use NanoCpus");

@@ -133,7 +133,11 @@ final class TaskStory {
                     : "starts on " + node + " in " + Words.time(Duration.between(now, startAt)) + " (restart delay)";
         }
         String age = age(task);
-        return switch (task.getStatus().getState()) {
+        String obstacle = task.getStatus().getErr();
+if (!obstacle.isEmpty() && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
+return "has been on " + node + " for " + age + " and " + (obstacle.startsWith("waits") ? "" : "waits: ") + obstacle;
+}
+return switch (task.getStatus().getState()) {
             case ASSIGNED, ACCEPTED -> "was given to " + node + " " + age + " ago, which has yet to begin with it";
             case PREPARING ->
                 "is being prepared on " + node + " for " + age + ": image " + Words.imageOf(task.getSpec())

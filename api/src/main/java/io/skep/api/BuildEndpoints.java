@@ -2,6 +2,7 @@ package io.skep.api;
 
 import io.skep.build.BuildException;
 import io.skep.build.BuildRequest;
+import io.skep.build.CacheSelection;
 import io.skep.build.ClassicBuild;
 import io.skep.build.kit.Boards;
 import io.skep.build.kit.BuildKit;
@@ -15,6 +16,7 @@ import io.skep.image.oci.Reference;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,21 +61,22 @@ final class BuildEndpoints {
     }
 
     private Reply prune(Call call) {
-        for (String size : List.of("keep-storage", "reserved-space", "max-used-space", "min-free-space")) {
-            if (number(call, size) > 0) {
-                // To pass over it would delete what is to be left.
-                throw new ApiException(
-                        501,
-                        size + " of a prune is not there: say how old what goes must be, with the filter until, or set"
-                                + " the size of the cache with builder.gc in daemon.json");
-            }
+        Filters filters = call.filters("until", "id", "type", "description");
+        List<String> conditions = new ArrayList<>();
+        for (String field : List.of("id", "type", "description")) {
+            filters.get(field).forEach(value -> conditions.add(field + (field.equals("id") ? "~=" : "==") + value));
         }
-        Set<String> until = call.filters("until").get("until");
+        CacheSelection.Limits limits = new CacheSelection.Limits(
+                Math.max(number(call, "keep-storage"), number(call, "reserved-space")),
+                number(call, "max-used-space"),
+                number(call, "min-free-space"));
+        Set<String> until = filters.get("until");
         Instant now = Instant.now();
         Instant before = until.isEmpty()
                 ? Instant.MAX
                 : Times.parseOrAgo("until", until.iterator().next(), now);
-        List<Workbench.Kept> forgotten = gate.engine().pruneBuildCache(before);
+        List<Workbench.Kept> forgotten =
+                new CacheSelection(List.of(String.join(",", conditions)), before).prune(gate.engine(), limits);
         return Reply.json(JsonOut.object(out -> {
             out.tree("CachesDeleted", forgotten.stream().map(Workbench.Kept::id).toList());
             out.number(

@@ -201,7 +201,7 @@ class BuildStepsTest {
                 public void completed(Step step, boolean cached, @Nullable String failure) {}
             };
             Builder.Settings settings =
-                    new Builder.Settings(true, HostConfig.getDefaultInstance(), null, new SharedSteps());
+                    new Builder.Settings(_ -> true, HostConfig.getDefaultInstance(), null, new SharedSteps());
             Builder.Built built = new Builder(
                             bench,
                             image -> images.tree(image, bench),

@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,13 +48,16 @@ public final class Builder {
     /**
      * How a build is done.
      *
-     * @param useCache whether steps of earlier builds count
+     * @param usesCache whether steps of earlier builds count in the stage of a name
      * @param host limits and settings for the programs
      * @param others steps that were made elsewhere
      * @param date that all takes for now, so that the same files make the same image; or null
      */
     public record Settings(
-            boolean useCache, HostConfig host, @Nullable Instant date, SharedSteps others) {}
+            Predicate<String> usesCache,
+            HostConfig host,
+            @Nullable Instant date,
+            SharedSteps others) {}
 
     /**
      * What was built.
@@ -242,8 +246,12 @@ public final class Builder {
         }
     }
 
+    private boolean usesCache(Step step) {
+        return settings.usesCache().test(step.label().stage());
+    }
+
     private Made recalled(Step step, Tree on, String key, Change change) throws InterruptedException {
-        if (settings.useCache()) {
+        if (usesCache(step)) {
             Optional<Remembered> before = bench.recall(key, on);
             if (before.isPresent()) {
                 Remembered found = before.get();
@@ -253,7 +261,7 @@ public final class Builder {
             Optional<Remembered> elsewhere = settings.others().find(key, on, bench);
             if (elsewhere.isPresent()) {
                 Remembered found = elsewhere.get();
-                bench.remember(key, found.tree(), found.created());
+                bench.remember(key, found.tree(), found.created(), step.label().title());
                 steps.add(SharedSteps.Made.of(key, found.tree(), found.created()));
                 return told(step, () -> new Made(found.tree(), found.created()), true);
             }
@@ -263,7 +271,7 @@ public final class Builder {
                 () -> {
                     Tree tree = change.make();
                     String created = clock.instant().toString();
-                    bench.remember(key, tree, created);
+                    bench.remember(key, tree, created, step.label().title());
                     steps.add(SharedSteps.Made.of(key, tree, created));
                     return new Made(tree, created);
                 },
@@ -538,9 +546,9 @@ public final class Builder {
                             mount.id(), mount.sharing(), access.mode(), access.user(), access.group());
                     Step from = mount.from();
                     Workbench.CacheFolder folder = from == null
-                            ? bench.cacheFolder(request, !settings.useCache())
+                            ? bench.cacheFolder(request, !usesCache(step))
                             : bench.cacheFolder(
-                                    request, !settings.useCache(), make(from).tree(), mount.source());
+                                    request, !usesCache(step), make(from).tree(), mount.source());
                     open.add(folder);
                     all.addBinds(folder.path() + ":" + mount.target() + (mount.readOnly() ? ":ro" : ""));
                 }

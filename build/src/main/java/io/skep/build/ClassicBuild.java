@@ -129,7 +129,7 @@ public final class ClassicBuild {
                         image -> images.tree(image, bench),
                         () -> folder,
                         new Builder.Settings(
-                                request.useCache(),
+                                _ -> request.useCache(),
                                 request.host(),
                                 request.plan().date(),
                                 steps),

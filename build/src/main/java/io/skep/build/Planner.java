@@ -7,6 +7,7 @@ import io.skep.build.dockerfile.DockerfileException;
 import io.skep.build.dockerfile.Expansion;
 import io.skep.build.dockerfile.Lines;
 import io.skep.build.dockerfile.Stage;
+import io.skep.build.dockerfile.Warnings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class Planner {
     static final String SCRATCH = "scratch";
     private static final String IMAGE = "docker-image://";
+
+    /** What the address of another build's result begins with; it is asked for like an image of that name. */
+    public static final String LINKED = "input://";
 
     /** Arguments that need no ARG, reach programs only, and are forgotten. */
     private static final Set<String> PROXIES = Set.of(
@@ -48,8 +53,10 @@ public final class Planner {
     private final Map<String, Step> contexts = new HashMap<>();
 
     private final String titles;
+    private final PlanCheck check;
 
-    private Planner(Dockerfile file, BuildRequest request, BaseImages images, String titles) {
+    private Planner(Dockerfile file, BuildRequest request, BaseImages images, String titles, PlanCheck check) {
+        this.check = check;
         this.titles = titles;
         this.file = file;
         this.request = request;
@@ -62,7 +69,7 @@ public final class Planner {
      * @throws BuildException when the Dockerfile cannot be followed
      */
     public static Plan plan(Dockerfile file, BuildRequest request, BaseImages images) throws InterruptedException {
-        return plan(file, request, images, "");
+        return plan(file, request, images, "", new PlanCheck(new Warnings("skip=all"), List.of()));
     }
 
     /**
@@ -70,9 +77,26 @@ public final class Planner {
      *
      * @param titles what the titles of its steps begin with, such as a platform and a blank
      */
-    public static Plan plan(Dockerfile file, BuildRequest request, BaseImages images, String titles)
+    public static Plan plan(Dockerfile file, BuildRequest request, BaseImages images, String titles, PlanCheck check)
             throws InterruptedException {
-        return new Planner(file, request, images, titles).plan();
+        return new Planner(file, request, images, titles, check).plan();
+    }
+
+    /** Plans for the warnings alone: every stage, unless a target is named. */
+    public static Plan checkAll(Dockerfile file, BuildRequest request, BaseImages images, PlanCheck check)
+            throws InterruptedException {
+        Planner planner = new Planner(file, request, images, "", check);
+        Plan plan = planner.plan();
+        if (request.target().isEmpty()) {
+            for (Stage each : file.stages()) {
+                var _ = planner.stage(each.index());
+            }
+        }
+        return plan;
+    }
+
+    PlanCheck check() {
+        return check;
     }
 
     private Plan plan() throws InterruptedException {
@@ -115,13 +139,14 @@ public final class Planner {
         platform("TARGET", request.platform().isEmpty() ? request.hostPlatform() : request.platform());
         platform("BUILD", request.hostPlatform());
         globals.put("TARGETSTAGE", target.name().isEmpty() ? "default" : target.name());
+        check.bases(file, globals);
         for (Command.Arg arg : file.globals()) {
             for (Command.Pair pair : arg.pairs()) {
                 String given = argument(pair.name());
                 if (given != null) {
                     globals.put(pair.name(), given);
                 } else if (pair.value() != null) {
-                    globals.put(pair.name(), expand(pair.text(), globals, Lines.NONE));
+                    globals.put(pair.name(), expand(pair.text(), globals::get, Lines.NONE));
                 }
             }
         }
@@ -131,6 +156,7 @@ public final class Planner {
         String[] parts = platform.split("/", 3);
         globals.put(prefix + "PLATFORM", platform);
         globals.put(prefix + "OS", parts[0]);
+        globals.put(prefix + "OSVERSION", "");
         globals.put(prefix + "ARCH", parts.length > 1 ? parts[1] : "");
         globals.put(prefix + "VARIANT", parts.length > 2 ? parts[2] : "");
     }
@@ -144,7 +170,8 @@ public final class Planner {
         return request.arguments().get(name);
     }
 
-    static boolean isProxy(String name) {
+    /** Whether an argument names a proxy, which no image remembers. */
+    public static boolean isProxy(String name) {
         return PROXIES.contains(name);
     }
 
@@ -169,9 +196,9 @@ public final class Planner {
         return file.escape();
     }
 
-    String expand(String text, Map<String, String> variables, Lines lines) {
+    String expand(String text, Function<String, @Nullable String> variables, Lines lines) {
         try {
-            return Expansion.word(text, file.escape(), variables::get);
+            return Expansion.word(text, file.escape(), variables);
         } catch (IllegalArgumentException e) {
             throw new BuildException(String.valueOf(e.getMessage()), lines);
         }
@@ -184,12 +211,12 @@ public final class Planner {
             return known;
         }
         Stage stage = file.stages().get(index);
-        String base = expand(stage.base(), globals, stage.lines());
+        String base = expand(stage.base(), globals::get, stage.lines());
         if (base.isBlank()) {
             throw new BuildException("base name (" + stage.base() + ") should not be blank", stage.lines());
         }
         String platform =
-                stage.platform().isEmpty() ? request.platform() : expand(stage.platform(), globals, stage.lines());
+                stage.platform().isEmpty() ? request.platform() : expand(stage.platform(), globals::get, stage.lines());
         Optional<Stage> earlier = earlierNamed(base, index);
         String name = titles
                 + (file.stages().size() == 1 ? "" : (stage.name().isEmpty() ? "stage-" + index : stage.name()) + " ");
@@ -233,6 +260,11 @@ public final class Planner {
     }
 
     private Step context(String name, String address, String platform, Lines lines) throws InterruptedException {
+        if (address.startsWith("input:")) {
+            return new Step.Base(
+                    find(LINKED + address.substring("input:".length()), platform, lines),
+                    new Label("[context " + name + "] result of another target", name, lines));
+        }
         if (address.startsWith(IMAGE)) {
             String image = address.substring(IMAGE.length());
             return new Step.Base(
@@ -261,6 +293,8 @@ public final class Planner {
             return images.find(name, platform);
         } catch (BuildException e) {
             throw new BuildException(name + ": " + e.text(), lines);
+        } catch (IllegalArgumentException e) {
+            throw new BuildException("failed to parse stage name \"" + name + "\": " + e.getMessage(), lines);
         }
     }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param reference branch, tag or commit of a repository; empty for its default branch
  * @param folder within the repository
  */
-record Remote(String address, boolean isGit, String reference, String folder) {
+public record Remote(String address, boolean isGit, String reference, String folder) {
     private static final Pattern GIT = Pattern.compile(
             "(?i)(?:(?:git|ssh)://[^#]+|https?://[^#?]+\\.git/?|[\\w.-]+@[\\w.-]+:[^#]+)(?:#(?<part>.*))?");
     private static final Pattern HTTP = Pattern.compile("(?i)https?://.+");
@@ -31,7 +31,7 @@ record Remote(String address, boolean isGit, String reference, String folder) {
     }
 
     /** Returns a text that may hold addresses, without what logs in there. */
-    static String withoutLogins(String text) {
+    public static String withoutLogins(String text) {
         return LOGIN.matcher(text).replaceAll("$1://xxxxx@");
     }
 

@@ -286,11 +286,18 @@ final class StagePlan {
     private Label next(String text, Lines lines) {
         stepNumber++;
         String shown = Remote.withoutLogins(text);
-        return new Label("[" + shownName + number(stepNumber, stepCount) + "] " + shown, shown, lines);
+        return new Label("[" + shownName + number(stepNumber, stepCount) + "] " + shown, shown, lines, stage.name());
     }
 
     private String expand(String text, Lines lines) {
-        return planner.expand(text, variables, lines);
+        return planner.expand(text, name -> variable(name, lines), lines);
+    }
+
+    private @Nullable String variable(String name, Lines lines) {
+        if (!variables.containsKey(name) && !arguments.containsKey(name)) {
+            planner.check().undefined(name, variables.keySet(), lines);
+        }
+        return variables.get(name);
     }
 
     /** Replaces variables by what they were before the instruction. */
@@ -322,6 +329,7 @@ final class StagePlan {
         try {
             for (String port : expose.ports()) {
                 for (String word : Expansion.words(port, planner.escape(), variables::get)) {
+                    planner.check().exposed(word, lines);
                     ports.addAll(Ports.parse(word));
                 }
             }
@@ -489,6 +497,9 @@ final class StagePlan {
                         new Step.Fetched(remote.get(), checksum, copy.keepsGit(), Boolean.TRUE.equals(copy.unpack())));
             } else {
                 sources.add(source);
+                if (from == null) {
+                    planner.check().copied(copy, source, lines);
+                }
             }
         }
         if (!checksum.isEmpty() && fetched.size() != 1) {
@@ -530,7 +541,7 @@ final class StagePlan {
     private String document(Heredoc heredoc, Lines lines) {
         try {
             // Whatever the Dockerfile says of its own lines.
-            return Expansion.document(heredoc.content(), '\\', variables::get);
+            return Expansion.document(heredoc.content(), '\\', name -> variable(name, lines));
         } catch (IllegalArgumentException e) {
             throw new BuildException(String.valueOf(e.getMessage()), lines);
         }

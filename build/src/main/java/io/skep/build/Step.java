@@ -12,8 +12,13 @@ public sealed interface Step {
      *
      * @param title such as {@code [web 2/3] RUN make}
      * @param text the instruction alone
+     * @param stage name of the stage whose layer it makes, or empty
      */
-    record Label(String title, String text, Lines lines) {}
+    record Label(String title, String text, Lines lines, String stage) {
+        Label(String title, String text, Lines lines) {
+            this(title, text, lines, "");
+        }
+    }
 
     Label label();
 

@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The processes of containers, as containerd and its shims run them.
@@ -78,17 +79,23 @@ public final class ContainerdTasks {
         }
     }
 
-    /** Makes the first process, which waits until it is started; returns its pid. */
-    public int create(String id, List<Mount> rootfs, Streams streams) {
-        return call(() -> tasks().create(CreateTaskRequest.newBuilder()
-                        .setContainerId(id)
-                        .addAllRootfs(rootfs)
-                        .setStdin(streams.stdin())
-                        .setStdout(streams.stdout())
-                        .setStderr(streams.stderr())
-                        .setTerminal(streams.terminal())
-                        .build())
-                .getPid());
+    /**
+     * Makes the first process, which waits until it is started; returns its pid.
+     *
+     * @param options for the shim in place of the container's, or null
+     */
+    public int create(String id, List<Mount> rootfs, Streams streams, @Nullable Any options) {
+        CreateTaskRequest.Builder request = CreateTaskRequest.newBuilder()
+                .setContainerId(id)
+                .addAllRootfs(rootfs)
+                .setStdin(streams.stdin())
+                .setStdout(streams.stdout())
+                .setStderr(streams.stderr())
+                .setTerminal(streams.terminal());
+        if (options != null) {
+            request.setOptions(options);
+        }
+        return call(() -> tasks().create(request.build()).getPid());
     }
 
     /** Makes one more process, which waits until it is started. */

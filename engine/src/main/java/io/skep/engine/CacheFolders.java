@@ -12,7 +12,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +45,9 @@ final class CacheFolders {
 
     /** How many programs use a folder now. */
     private final Map<String, Integer> users = new HashMap<>();
+
+    /** How large each folder was after its last use, so that a build measures only its own. */
+    private final Map<Path, Long> sizes = new HashMap<>();
 
     CacheFolders(Path root, InstantSource clock, long bytesMax) {
         this.bytesMax = bytesMax;
@@ -156,12 +159,14 @@ final class CacheFolders {
     private void delete(Path folder) throws IOException {
         Path gone = root.resolve(UNFINISHED + UUID.randomUUID());
         Files.move(folder, gone, StandardCopyOption.ATOMIC_MOVE);
+        sizes.remove(folder);
         AtomicFiles.deleteTree(gone);
     }
 
     private synchronized void release(Path folder) throws IOException {
         users.computeIfPresent(name(folder), (name, count) -> count == 1 ? null : count - 1);
         notifyAll();
+        sizes.remove(folder);
         Files.setLastModifiedTime(folder, FileTime.from(clock.instant()));
         List<Kept> all = all();
         for (Kept each : all) {
@@ -175,13 +180,12 @@ final class CacheFolders {
     /**
      * Forgets folders that no program uses now.
      *
-     * @param before when they were used last
      * @return those that are forgotten
      */
-    synchronized List<Kept> forget(Instant before) {
+    synchronized List<Kept> forget(Predicate<Kept> unwanted) {
         List<Kept> forgotten = new ArrayList<>();
         for (Kept each : all()) {
-            if (each.created().isBefore(before) && !users.containsKey(each.id())) {
+            if (unwanted.test(each) && !users.containsKey(each.id())) {
                 try {
                     delete(root.resolve(each.id()));
                     forgotten.add(each);
@@ -191,6 +195,15 @@ final class CacheFolders {
             }
         }
         return forgotten;
+    }
+
+    private long sizeBytes(Path folder) throws IOException {
+        Long size = sizes.get(folder);
+        if (size == null) {
+            size = Volumes.sizeBytes(folder.resolve("files"));
+            sizes.put(folder, size);
+        }
+        return size;
     }
 
     /** Returns how much room is left for layers. */
@@ -209,7 +222,7 @@ final class CacheFolders {
                             name(each),
                             isCopy ? "source.local" : "exec.cachemount",
                             (isCopy ? "local source for " : "cached mount ") + Files.readString(each.resolve("id")),
-                            Volumes.sizeBytes(each.resolve("files")),
+                            sizeBytes(each),
                             Files.getLastModifiedTime(each).toInstant()));
                 }
             }

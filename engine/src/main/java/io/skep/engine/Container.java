@@ -134,7 +134,7 @@ public final class Container implements ImageOrigin {
     private boolean restartedByUser;
 
     /** Variables of the next runs that no record holds. */
-    private volatile List<String> secretEnvironment = List.of();
+    private volatile @Nullable SecretVariables secrets;
 
     private @Nullable HealthMonitor health;
     private final List<Attachment> waiting = new ArrayList<>();
@@ -179,8 +179,8 @@ public final class Container implements ImageOrigin {
     }
 
     /** Gives variables to what runs here that are written nowhere and shown to nobody. */
-    void tellSecretly(List<String> environment) {
-        secretEnvironment = List.copyOf(environment);
+    void tellSecretly(SecretVariables variables) {
+        secrets = variables;
     }
 
     private ContainerStatus status() {
@@ -400,7 +400,7 @@ public final class Container implements ImageOrigin {
             }
             waiting.clear();
             log.begun(record);
-            int pid = tasks.create(id(), rootfs, streams);
+            int pid = tasks.create(id(), rootfs, streams, taskOptions(surroundings));
             made.process = ProcessDescriptor.of(pid, id());
             openInput(made, streams, INPUT_TIMEOUT);
             int started = tasks.start(id(), "");
@@ -536,8 +536,14 @@ public final class Container implements ImageOrigin {
                 .clearEnv()
                 .addAllEnv(record.getLinkEnvironmentList())
                 .addAllEnv(config.getEnvList())
-                .addAllEnv(secretEnvironment)
                 .build();
+    }
+
+    private @Nullable Any taskOptions(Surroundings surroundings) throws IOException {
+        SecretVariables told = secrets;
+        return told == null
+                ? null
+                : told.prepare(ofProcesses(), record.getHostConfig(), surroundings, parts.runtimes());
     }
 
     private void updateSpecification(Surroundings surroundings) {

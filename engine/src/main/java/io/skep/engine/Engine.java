@@ -35,7 +35,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,6 +45,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -339,12 +339,16 @@ public final class Engine implements AutoCloseable {
     /**
      * Forgets what is kept for builds and not used now.
      *
-     * @param before when it was made, or used last if it is a folder
      * @return what is forgotten
      */
-    public List<Workbench.Kept> pruneBuildCache(Instant before) {
-        return Stream.concat(layerCache().forget(before).stream(), cacheFolders.forget(before).stream())
+    public List<Workbench.Kept> pruneBuildCache(Predicate<Workbench.Kept> unwanted) {
+        return Stream.concat(cacheFolders.forget(unwanted).stream(), layerCache().forget(unwanted).stream())
                 .toList();
+    }
+
+    /** Returns what the engine was started with. */
+    public EngineSettings settings() {
+        return settings;
     }
 
     private LayerCache layerCache() {

@@ -16,11 +16,11 @@ import io.skep.engine.Workbench.Kept;
 import io.skep.engine.Workbench.Remembered;
 import io.skep.engine.Workbench.Tree;
 import io.skep.image.oci.ContentDescriptor;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Layers that steps of builds have made, for the next build that has the same step.
@@ -31,6 +31,7 @@ import java.util.Optional;
  */
 final class LayerCache {
     private static final int ENTRIES_MAX = 1000;
+    private static final int DESCRIPTION_LENGTH_MAX = 200;
     private static final String PREFIX = "skep-layer-";
     private static final String LABEL = "io.skep/layer.";
 
@@ -76,7 +77,7 @@ final class LayerCache {
     }
 
     /** Keeps the topmost layer of a tree as what a step made. */
-    void remember(String key, Tree tree, String created) {
+    void remember(String key, Tree tree, String created, String description) {
         ContentDescriptor layer = tree.layers().getLast();
         CreateRequest request = CreateRequest.newBuilder()
                 .setId(id(key))
@@ -85,6 +86,10 @@ final class LayerCache {
                 .putLabels(LABEL + "size", Long.toString(layer.size()))
                 .putLabels(LABEL + "diff", tree.diffIds().getLast())
                 .putLabels(LABEL + "created", created)
+                .putLabels(LABEL + "unpacked", Long.toString(layers.usageBytes(tree.chainId())))
+                .putLabels(
+                        LABEL + "description",
+                        description.substring(0, Math.min(description.length(), DESCRIPTION_LENGTH_MAX)))
                 .build();
         try {
             var _ = containerd.leases().create(request);
@@ -128,15 +133,9 @@ final class LayerCache {
         }
     }
 
-    /**
-     * Forgets layers.
-     *
-     * @param before when they were made
-     * @return those that are forgotten
-     */
-    List<Kept> forget(Instant before) {
-        List<Kept> old =
-                all().stream().filter(each -> each.created().isBefore(before)).toList();
+    /** Forgets layers, and returns them. */
+    List<Kept> forget(Predicate<Kept> unwanted) {
+        List<Kept> old = all().stream().filter(unwanted).toList();
         old.forEach(each -> forget(PREFIX + each.id()));
         return old;
     }
@@ -148,8 +147,9 @@ final class LayerCache {
                 .map(each -> new Kept(
                         each.getId().substring(PREFIX.length()),
                         "regular",
-                        "",
-                        Long.parseLong(each.getLabelsMap().getOrDefault(LABEL + "size", "0")),
+                        each.getLabelsOrDefault(LABEL + "description", ""),
+                        Long.parseLong(each.getLabelsOrDefault(LABEL + "size", "0"))
+                                + Long.parseLong(each.getLabelsOrDefault(LABEL + "unpacked", "0")),
                         Times.of(each.getCreatedAt())))
                 .sorted(Comparator.comparing(Kept::created))
                 .toList();

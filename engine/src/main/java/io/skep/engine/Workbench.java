@@ -102,7 +102,6 @@ public final class Workbench implements AutoCloseable {
     /** Takes away what builds of an engine that was killed have left. */
     static void clear(Path folder, Path mounts, Containers containers, ImageStore store)
             throws IOException, InterruptedException {
-        MountedRoot.clear(mounts);
         for (Container each : containers.all()) {
             if (each.record().getConfig().containsLabels(LABEL)) {
                 try {
@@ -112,6 +111,8 @@ public final class Workbench implements AutoCloseable {
                 }
             }
         }
+        // After the containers: the runtime of one with secrets has its state there.
+        MountedRoot.clear(mounts);
         if (Files.isDirectory(folder)) {
             try (DirectoryStream<Path> builds = Files.newDirectoryStream(folder)) {
                 for (Path build : builds) {
@@ -188,6 +189,14 @@ public final class Workbench implements AutoCloseable {
             lease.keepSnapshot(parts.layers().snapshotter(), Layers.chainId(image.diffIds()));
         }
         return new Tree(image.layers(), image.diffIds());
+    }
+
+    /** Keeps files that another build has made, also when that one ends. */
+    public void hold(Tree tree) {
+        tree.layers().forEach(layer -> lease.keep(layer.digest()));
+        if (!tree.diffIds().isEmpty()) {
+            lease.keepSnapshot(parts.layers().snapshotter(), tree.chainId());
+        }
     }
 
     /** Mounts files for reading; whoever asks closes it. */
@@ -342,6 +351,17 @@ public final class Workbench implements AutoCloseable {
      */
     public Ran run(Tree on, CreateContainer asked, List<String> secrets, Output.Listener listener)
             throws IOException, InterruptedException {
+        if (secrets.isEmpty()) {
+            return runContainer(on, asked, null, listener);
+        }
+        try (MountedRoot memory = memory()) {
+            return runContainer(on, asked, new SecretVariables(secrets, memory.path()), listener);
+        }
+    }
+
+    private Ran runContainer(
+            Tree on, CreateContainer asked, @Nullable SecretVariables secrets, Output.Listener listener)
+            throws IOException, InterruptedException {
         CreateContainer marked = asked.toBuilder()
                 .setConfig(asked.getConfig().toBuilder()
                         .putLabels(LABEL, folder.getFileName().toString()))
@@ -356,7 +376,9 @@ public final class Workbench implements AutoCloseable {
                         Config.getDefaultInstance(),
                         on.chainId(),
                         marked.getConfig().getImage()));
-        container.tellSecretly(secrets);
+        if (secrets != null) {
+            container.tellSecretly(secrets);
+        }
         try {
             CountDownLatch heard = new CountDownLatch(1);
             CompletableFuture<Integer> exit = container.when("next-exit");
@@ -504,8 +526,8 @@ public final class Workbench implements AutoCloseable {
     }
 
     /** Keeps the topmost layer of a tree for builds to come. */
-    public void remember(String key, Tree tree, String created) {
-        cache.remember(key, tree, created);
+    public void remember(String key, Tree tree, String created, String description) {
+        cache.remember(key, tree, created, description);
         remembers = true;
     }
 

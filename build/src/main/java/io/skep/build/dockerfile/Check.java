@@ -1,20 +1,13 @@
 package io.skep.build.dockerfile;
 
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/**
- * Finds what is allowed in a Dockerfile and seldom meant, with BuildKit's names and words. The comment {@code #
- * check=skip=NAME,…;error=true} says which of it does not count, and whether the rest ends a build.
- */
+/** Applies the rules that need nothing but the text of a Dockerfile. */
 public final class Check {
     private static final Pattern SECRET = Pattern.compile(
             "(?:.*_)?(?:apikey|auth|credentials?|key|password|pword|passwd|secret|token)(?:_.*)?",
@@ -23,101 +16,50 @@ public final class Check {
     private static final Set<String> RESERVED = Set.of("scratch", "context");
     private static final Set<String> ONCE = Set.of("CMD", "ENTRYPOINT", "HEALTHCHECK");
 
-    /** What is the matter: the description of each kind. */
-    private enum Rule {
-        STAGE_NAME_CASING("Stage names should be lowercase"),
-        FROM_AS_CASING("The 'as' keyword should match the case of the 'from' keyword"),
-        NO_EMPTY_CONTINUATION("Empty continuation lines will become errors in a future release"),
-        CONSISTENT_INSTRUCTION_CASING(
-                "All commands within the Dockerfile should use the same casing (either upper or lower)"),
-        DUPLICATE_STAGE_NAME("Stage names should be unique"),
-        RESERVED_STAGE_NAME("Reserved words should not be used as stage names"),
-        JSON_ARGS_RECOMMENDED(
-                "JSON arguments recommended for ENTRYPOINT/CMD to prevent unintended behavior related to OS signals"),
-        MAINTAINER_DEPRECATED(
-                "The MAINTAINER instruction is deprecated, use a label instead to define an image author"),
-        WORKDIR_RELATIVE_PATH("Relative workdir without an absolute workdir declared within the build can have"
-                + " unexpected results if the base image changes"),
-        MULTIPLE_INSTRUCTIONS_DISALLOWED("Multiple instructions of the same type should not be used in the same stage"),
-        LEGACY_KEY_VALUE_FORMAT("Legacy key/value format with whitespace separator should not be used"),
-        REDUNDANT_TARGET_PLATFORM("Setting platform to predefined $TARGETPLATFORM in FROM is redundant as this is the"
-                + " default behavior"),
-        SECRETS_USED_IN_ARG_OR_ENV("Sensitive data should not be used in the ARG or ENV commands"),
-        FROM_PLATFORM_FLAG_CONST_DISALLOWED("FROM --platform flag should not use a constant value");
-
-        private final String description;
-
-        Rule(String description) {
-            this.description = description;
-        }
-
-        private String title() {
-            StringBuilder title = new StringBuilder();
-            for (String word : name().split("_", -1)) {
-                title.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
-            }
-            return title.toString().replace("JsonArgs", "JSONArgs");
-        }
-    }
-
-    /**
-     * Something that is seldom meant.
-     *
-     * @param rule its name
-     * @param url where more is said of it
-     */
-    public record Warning(String rule, String description, String url, String detail, Lines lines) {}
-
     private final List<String> lines;
     private final List<Instruction> instructions;
-    private final List<Warning> found = new ArrayList<>();
+    private final Warnings warnings;
+    private final int directiveCount;
 
-    private Check(String text, List<Instruction> instructions) {
-        this.lines = List.of(text.split("\n", -1));
-        this.instructions = instructions;
+    private Check(Dockerfile file, Warnings warnings) {
+        this.lines = List.of(file.text().split("\n", -1));
+        this.instructions = Reader.read(file.text()).instructions();
+        this.directiveCount = file.directives().size();
+        this.warnings = warnings;
     }
 
-    /** Returns what counts, from the first line to the last. */
-    public static List<Warning> of(Dockerfile file) {
-        Check check = new Check(file.text(), Reader.read(file.text()).instructions());
+    /** Adds what the text shows. */
+    public static void text(Dockerfile file, Warnings warnings) {
+        Check check = new Check(file, warnings);
         check.casing();
         check.instructions();
-        Set<String> skipped = new HashSet<>(
-                List.of(option(file, "skip").toLowerCase(Locale.ROOT).split("\\s*,\\s*", -1)));
-        return check.found.stream()
-                .filter(each -> !skipped.contains("all")
-                        && !skipped.contains(each.rule().toLowerCase(Locale.ROOT)))
-                .sorted(Comparator.comparingInt(each -> each.lines().first()))
-                .toList();
     }
 
-    /** Returns the names of what ends a build; none unless the Dockerfile wants that. */
-    public static Set<String> violations(Dockerfile file) {
-        Set<String> names = new TreeSet<>();
-        if (option(file, "error").equalsIgnoreCase("true")) {
-            of(file).forEach(each -> names.add(each.rule()));
-        }
-        return names;
-    }
-
-    private static String option(Dockerfile file, String name) {
-        for (String option : file.directives().getOrDefault("check", "").split(";", -1)) {
-            String[] parts = option.strip().split("=", 2);
-            if (parts.length == 2 && parts[0].strip().equals(name)) {
-                return parts[1].strip();
-            }
-        }
-        return "";
+    /** Whether the name of a variable says that its value is to be kept secret. */
+    public static boolean namesSecret(String name) {
+        return SECRET.matcher(name).matches() && !PUBLIC.matcher(name).matches();
     }
 
     private void warn(Rule rule, Lines where, String detail) {
-        String page = rule.name().toLowerCase(Locale.ROOT).replace('_', '-');
-        found.add(new Warning(
-                rule.title(),
-                rule.description,
-                "https://docs.docker.com/go/dockerfile/rule/" + page + "/",
-                detail,
-                where));
+        warnings.add(rule, where, detail);
+    }
+
+    /** The last comment before a definition is to begin with one of the names that are defined. */
+    private void description(Instruction definition, List<String> names) {
+        int before = definition.lines().first() - 2;
+        while (before >= 0 && lines.get(before).isBlank()) {
+            before--;
+        }
+        String line = before < directiveCount ? "" : lines.get(before).strip();
+        if (line.length() > 1
+                && line.startsWith("#")
+                && !names.contains(line.substring(1).strip().split(" ", 2)[0])) {
+            warn(
+                    Rule.INVALID_DEFINITION_DESCRIPTION,
+                    definition.lines(),
+                    "Comment for " + definition.keyword() + " should follow the format: `# "
+                            + (names.size() == 1 ? names.getFirst() : "<arg_key>") + " <description>`");
+        }
     }
 
     /** Returns the first word as it is written. */
@@ -153,7 +95,10 @@ public final class Check {
             if (each.heredocs().isEmpty()) {
                 for (int line = each.lines().first(); line < each.lines().last(); line++) {
                     if (lines.get(line - 1).isBlank()) {
-                        warn(Rule.NO_EMPTY_CONTINUATION, new Lines(line, line), "Empty continuation line");
+                        warn(
+                                Rule.NO_EMPTY_CONTINUATION,
+                                new Lines(each.lines().last(), each.lines().last()),
+                                "Empty continuation line");
                         break;
                     }
                 }
@@ -238,9 +183,12 @@ public final class Check {
             return;
         }
         List<String> words = legacy ? List.of(first) : Words.split(instruction.rest(), '\\');
-        for (String word : words) {
-            String name = word.indexOf('=') < 0 ? word : word.substring(0, word.indexOf('='));
-            if (SECRET.matcher(name).matches() && !PUBLIC.matcher(name).matches()) {
+        List<String> names = words.stream().map(word -> word.split("=", 2)[0]).toList();
+        if (keyword.equals("ARG")) {
+            description(instruction, names);
+        }
+        for (String name : names) {
+            if (namesSecret(name)) {
                 warn(
                         Rule.SECRETS_USED_IN_ARG_OR_ENV,
                         instruction.lines(),
@@ -260,6 +208,7 @@ public final class Check {
         String name = words.size() == 3 ? words.get(2) : "";
         if (!name.isEmpty()) {
             named(from, words.get(1), name, stages);
+            description(from, List.of(name.toLowerCase(Locale.ROOT)));
             stages.put(name.toLowerCase(Locale.ROOT), said);
         }
         for (String flag : from.flags()) {

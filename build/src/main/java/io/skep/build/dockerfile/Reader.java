@@ -50,6 +50,9 @@ final class Reader {
             }
             String name = directive.group(1).toLowerCase(Locale.ROOT);
             String value = directive.group(2);
+            if (name.equals("syntax")) {
+                Frontend.require(value, new Lines(i + 1, i + 1));
+            }
             if (directives.put(name, value) != null
                     && Set.of("escape", "syntax", "check").contains(name)) {
                 throw new DockerfileException(

@@ -2,9 +2,10 @@ package io.skep.build.dockerfile;
 
 import java.util.Collection;
 import java.util.Locale;
+import java.util.function.UnaryOperator;
 
 /** Says what somebody may have meant who wrote a word that there is not. */
-final class Suggestion {
+public final class Suggestion {
     /** Letters that may be wrong. */
     private static final int DISTANCE_MAX = 2;
 
@@ -12,16 +13,26 @@ final class Suggestion {
 
     /** Returns {@code (did you mean X?)}, or the empty text when nothing is alike. */
     static String of(String word, Collection<String> known) {
+        return closest(word, known, each -> each.toLowerCase(Locale.ROOT), "");
+    }
+
+    /** Returns the same for a variable, whose case matters and which is shown after a prefix. */
+    public static String ofVariable(String name, Collection<String> known, String prefix) {
+        return closest(name, known, each -> each, prefix);
+    }
+
+    private static String closest(
+            String word, Collection<String> known, UnaryOperator<String> compared, String prefix) {
         String best = "";
         int least = DISTANCE_MAX + 1;
         for (String each : known) {
-            int distance = distance(word.toLowerCase(Locale.ROOT), each.toLowerCase(Locale.ROOT));
+            int distance = distance(compared.apply(word), compared.apply(each));
             if (distance < least) {
                 least = distance;
                 best = each;
             }
         }
-        return best.isEmpty() ? "" : " (did you mean " + best + "?)";
+        return best.isEmpty() ? "" : " (did you mean " + prefix + best + "?)";
     }
 
     /** Returns how many letters must be added, left out or replaced to make one word of the other. */

@@ -2,6 +2,7 @@ package io.skep.build.kit;
 
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -17,6 +18,7 @@ import io.netty.channel.local.LocalServerChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.skep.engine.Engine;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +34,8 @@ public final class BuildKit implements AutoCloseable {
     static final Context.Key<String> BUILD = Context.key("build");
     private static final Metadata.Key<String> BUILD_HEADER =
             Metadata.Key.of("buildkit-controlapi-buildid", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> TIME_HEADER =
+            Metadata.Key.of("buildkit-current-timestamp", Metadata.ASCII_STRING_MARSHALLER);
     private static final int MESSAGE_BYTES_MAX = 16 << 20;
 
     private final KitSessions sessions = new KitSessions();
@@ -68,11 +72,25 @@ public final class BuildKit implements AutoCloseable {
                             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
                         String build = headers.get(BUILD_HEADER);
                         return Contexts.interceptCall(
-                                Context.current().withValue(BUILD, build == null ? "" : build), call, headers, next);
+                                Context.current().withValue(BUILD, build == null ? "" : build),
+                                dated(call),
+                                headers,
+                                next);
                     }
                 })
                 .build()
                 .start();
+    }
+
+    /** Clients tell by the builder's clock how long a build has run. */
+    private static <Q, A> ServerCall<Q, A> dated(ServerCall<Q, A> call) {
+        return new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void sendHeaders(Metadata headers) {
+                headers.put(TIME_HEADER, Instant.now().toString());
+                super.sendHeaders(headers);
+            }
+        };
     }
 
     /** Serves a client that calls; returns when it is gone. */

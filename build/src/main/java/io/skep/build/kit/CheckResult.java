@@ -1,10 +1,16 @@
 package io.skep.build.kit;
 
 import com.google.protobuf.ByteString;
+import io.skep.build.BaseImages;
+import io.skep.build.BuildException;
+import io.skep.build.Plan;
+import io.skep.build.PlanCheck;
+import io.skep.build.Planner;
 import io.skep.build.dockerfile.Check;
 import io.skep.build.dockerfile.Dockerfile;
 import io.skep.build.dockerfile.DockerfileException;
 import io.skep.build.dockerfile.Lines;
+import io.skep.build.dockerfile.Warnings;
 import io.skep.image.oci.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -12,6 +18,8 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** What {@code docker build --check} is answered: warnings with their places in the Dockerfile, nothing is built. */
 final class CheckResult {
@@ -21,12 +29,35 @@ final class CheckResult {
     private CheckResult() {}
 
     private static Map<String, Object> place(Lines lines) {
-        return Map.of(
-                "ranges", List.of(Map.of("start", Map.of("line", lines.first()), "end", Map.of("line", lines.last()))));
+        return Map.of("ranges", Failures.ranges(lines));
     }
 
-    /** Returns the parts that clients read, by their names. */
-    static Map<String, ByteString> of(String text, String name) {
+    /**
+     * Checks a Dockerfile; returns the parts that clients read, by their names.
+     *
+     * @param planned hears the plan, if there is one
+     */
+    static Map<String, ByteString> of(
+            String text, KitOptions options, BaseImages bases, List<String> ignored, Consumer<Plan> planned)
+            throws InterruptedException {
+        Warnings warnings = new Warnings("");
+        BuildException failure = null;
+        try {
+            Dockerfile file = Dockerfile.parse(text);
+            warnings = new Warnings(options.checkSettings(file));
+            Check.text(file, warnings);
+            planned.accept(Planner.checkAll(
+                    file, options.request(options.platforms().getFirst()), bases, new PlanCheck(warnings, ignored)));
+        } catch (DockerfileException e) {
+            failure = new BuildException(e.text(), e.lines());
+        } catch (BuildException e) {
+            failure = e;
+        }
+        return of(text, options.dockerfileName(), warnings, failure);
+    }
+
+    private static Map<String, ByteString> of(
+            String text, String name, Warnings found, @Nullable BuildException failure) {
         Map<String, Object> result = new LinkedHashMap<>();
         List<Object> warnings = new ArrayList<>();
         StringBuilder shown = new StringBuilder();
@@ -40,23 +71,23 @@ final class CheckResult {
                         "Dockerfile",
                         "data",
                         Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8)))));
-        boolean failed = false;
-        try {
-            for (Check.Warning each : Check.of(Dockerfile.parse(text))) {
-                Map<String, Object> warning = new LinkedHashMap<>();
-                warning.put("ruleName", each.rule());
-                warning.put("description", each.description());
-                warning.put("url", each.url());
-                warning.put("detail", each.detail());
-                warning.put("location", place(each.lines()));
-                warnings.add(warning);
-                shown.append("\nWARNING: ").append(each.rule()).append(" - ").append(each.url());
-                shown.append('\n').append(each.detail()).append('\n');
-                shown.append(name).append(':').append(each.lines().first()).append('\n');
-            }
-        } catch (DockerfileException e) {
-            failed = true;
-            result.put("buildError", Map.of("message", e.text(), "location", place(e.lines())));
+        for (Warnings.Warning each : found.all()) {
+            Map<String, Object> warning = new LinkedHashMap<>();
+            warning.put("ruleName", each.rule().title());
+            warning.put("description", each.rule().description());
+            warning.put("url", each.rule().url());
+            warning.put("detail", each.detail());
+            warning.put("location", place(each.lines()));
+            warnings.add(warning);
+            shown.append("\nWARNING: ")
+                    .append(each.rule().title())
+                    .append(" - ")
+                    .append(each.rule().url());
+            shown.append('\n').append(each.detail()).append('\n');
+            shown.append(name).append(':').append(each.lines().first()).append('\n');
+        }
+        if (failure != null) {
+            result.put("buildError", Map.of("message", failure.text(), "location", place(failure.lines())));
         }
         return Map.of(
                 "result.json",
@@ -64,7 +95,7 @@ final class CheckResult {
                 "result.txt",
                 ByteString.copyFromUtf8(shown.toString()),
                 "result.statuscode",
-                ByteString.copyFromUtf8(failed || !warnings.isEmpty() ? "1" : "0"),
+                ByteString.copyFromUtf8(failure != null || !warnings.isEmpty() ? "1" : "0"),
                 "version",
                 ByteString.copyFromUtf8(VERSION));
     }

@@ -75,10 +75,13 @@ final class ClientFiles implements Context, AutoCloseable {
             client.session()
                     .receive(
                             place.isEmpty() ? "dockerfile" : place,
-                            Map.of("followpaths", List.of(name, name + ".dockerignore")),
+                            Map.of("followpaths", List.of(name, name + ".dockerignore", "dockerfile")),
                             folder);
         }
         Optional<String> text = ContextFiles.text(folder, name);
+        if (text.isEmpty() && name.equals("Dockerfile")) {
+            text = ContextFiles.text(folder, "dockerfile");
+        }
         if (text.isEmpty()) {
             throw EngineException.invalid("failed to read dockerfile: open " + name + ": no such file or directory");
         }
@@ -87,6 +90,11 @@ final class ClientFiles implements Context, AutoCloseable {
             ignored = own.isPresent() ? IgnoreFile.patterns(own.get()) : ignored(CONTEXT);
         }
         return text.get();
+    }
+
+    /** Returns the patterns of what is left out of the context. */
+    List<String> ignored() {
+        return ignored;
     }
 
     private List<String> ignored(String place) throws IOException, InterruptedException {
@@ -177,7 +185,11 @@ final class ClientFiles implements Context, AutoCloseable {
             folder = copy.path();
         }
         try {
-            feed.during(title, () -> session.receive(place, patterns, folder));
+            feed.during(title, () -> {
+                long bytes = session.receive(place, patterns, folder);
+                feed.done(title, "transferring " + place + ":", bytes);
+                return bytes;
+            });
         } catch (IOException | InterruptedException | RuntimeException e) {
             throw e;
         } catch (Exception e) {

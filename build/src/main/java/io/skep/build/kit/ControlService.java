@@ -3,6 +3,9 @@ package io.skep.build.kit;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.skep.build.CacheSelection;
+import io.skep.buildkit.control.BuildHistoryEvent;
+import io.skep.buildkit.control.BuildHistoryRequest;
 import io.skep.buildkit.control.BuildkitVersion;
 import io.skep.buildkit.control.ControlGrpc;
 import io.skep.buildkit.control.DiskUsageRequest;
@@ -16,13 +19,21 @@ import io.skep.buildkit.control.SolveRequest;
 import io.skep.buildkit.control.SolveResponse;
 import io.skep.buildkit.control.StatusRequest;
 import io.skep.buildkit.control.StatusResponse;
+import io.skep.buildkit.control.UpdateBuildHistoryRequest;
+import io.skep.buildkit.control.UpdateBuildHistoryResponse;
 import io.skep.buildkit.control.UsageRecord;
 import io.skep.buildkit.control.WorkerRecord;
+import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.engine.Engine;
 import io.skep.engine.Workbench;
 import io.skep.image.oci.Platform;
+import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** What clients ask of the builder as a whole: builds from their begin to their end. */
 final class ControlService extends ControlGrpc.ControlImplBase {
@@ -44,6 +55,27 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         client.onCompleted();
     }
 
+    private static <T> void answerAll(StreamObserver<T> client, Callable<List<T>> answers) {
+        try {
+            answers.call().forEach(client::onNext);
+            client.onCompleted();
+        } catch (Exception e) {
+            client.onError(Failures.of(String.valueOf(e.getMessage())));
+        }
+    }
+
+    /** Returns what clients put in for {@code --add-host NAME:host-gateway}; empty without a default bridge. */
+    private String hostGateway() {
+        return Stream.concat(
+                        engine.settings().networks().hostGateways().stream(),
+                        engine.networks().all().stream()
+                                .filter(each -> each.getName().equals("bridge"))
+                                .flatMap(each -> each.getIpam().getConfigList().stream())
+                                .map(range -> range.getGateway()))
+                .findFirst()
+                .orElse("");
+    }
+
     @Override
     public void listWorkers(ListWorkersRequest request, StreamObserver<ListWorkersResponse> client) {
         Platform host = Platform.host();
@@ -55,6 +87,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                                 .setBuildkitVersion(VERSION)
                                 // By it clients know what this builder can do beside images for its own store.
                                 .putLabels("org.mobyproject.buildkit.worker.snapshotter", "skep")
+                                .putLabels("org.mobyproject.buildkit.worker.moby.host-gateway-ip", hostGateway())
                                 .addPlatforms(io.skep.buildkit.control.Platform.newBuilder()
                                         .setOs(host.os())
                                         .setArchitecture(host.architecture())
@@ -79,41 +112,34 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public void diskUsage(DiskUsageRequest request, StreamObserver<DiskUsageResponse> client) {
-        answer(
+        CacheSelection meant = selection(request.getFilterList(), request.getAgeLimit());
+        answerAll(
                 client,
-                DiskUsageResponse.newBuilder()
-                        .addAllRecord(engine.buildCache().stream()
-                                .map(ControlService::record)
-                                .toList())
-                        .build());
+                () -> List.of(DiskUsageResponse.newBuilder()
+                        .addAllRecord(records(meant.of(engine.buildCache())))
+                        .build()));
     }
 
     @Override
     public void prune(PruneRequest request, StreamObserver<UsageRecord> client) {
-        if (request.getFilterList().stream().anyMatch(filter -> !filter.isEmpty())) {
-            client.onError(Failures.of("filters of a prune are not there yet but until: " + request.getFilterList()));
-            return;
-        }
-        if (request.getReservedSpace() + request.getMaxUsedSpace() + request.getMinFreeSpace() > 0) {
-            // To pass over it would delete what is to be left.
-            client.onError(
-                    Failures.of("a prune that leaves some room taken is not there: say how old what goes must be,"
-                            + " with --filter until=24h, or set the size of the cache with builder.gc in daemon.json"));
-            return;
-        }
-        engine.pruneBuildCache(
-                        request.getKeepDuration() == 0
-                                ? Instant.MAX
-                                : Instant.now().minusNanos(request.getKeepDuration()))
-                .forEach(layer -> client.onNext(record(layer)));
-        client.onCompleted();
+        CacheSelection meant = selection(request.getFilterList(), request.getKeepDuration());
+        CacheSelection.Limits limits = new CacheSelection.Limits(
+                request.getReservedSpace(), request.getMaxUsedSpace(), request.getMinFreeSpace());
+        answerAll(client, () -> records(meant.prune(engine, limits)));
+    }
+
+    private static CacheSelection selection(List<String> filters, long ageNanos) {
+        return new CacheSelection(
+                filters, ageNanos == 0 ? Instant.MAX : Instant.now().minusNanos(ageNanos));
+    }
+
+    private static List<UsageRecord> records(List<Workbench.Kept> kept) {
+        return kept.stream().map(ControlService::record).toList();
     }
 
     @Override
     public void solve(SolveRequest request, StreamObserver<SolveResponse> client) {
-        KitBuild build = builds.begin(request);
-        ((ServerCallStreamObserver<SolveResponse>) client).setOnCancelHandler(build::cancel);
-        var _ = build.result().whenComplete((result, failure) -> {
+        KitBuild build = builds.begin(request, (result, failure) -> {
             try {
                 if (failure == null) {
                     answer(
@@ -128,14 +154,22 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 // The client has given the build up.
             }
         });
+        ((ServerCallStreamObserver<SolveResponse>) client).setOnCancelHandler(build::cancel);
     }
 
     @Override
     public void status(StatusRequest request, StreamObserver<StatusResponse> client) {
         try {
-            StatusFeed feed = builds.await(request.getRef()).feed();
-            StreamObserver<StatusResponse> calm = new Calm(client);
-            feed.follow(calm);
+            if (builds.history().replay(request.getRef(), client::onNext)) {
+                client.onCompleted();
+            } else {
+                StatusFeed feed = builds.await(request.getRef()).feed();
+                ((ServerCallStreamObserver<StatusResponse>) client).setOnCancelHandler(() -> feed.leave(client));
+                feed.follow(client);
+            }
+        } catch (IOException e) {
+            client.onError(
+                    Failures.of("the log of the build " + request.getRef() + " cannot be read: " + e.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (StatusRuntimeException e) {
@@ -143,29 +177,34 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         }
     }
 
-    /** Says nothing to a client that is gone, rather than fail for it. */
-    private record Calm(StreamObserver<StatusResponse> client) implements StreamObserver<StatusResponse> {
-        private boolean isGone() {
-            return ((ServerCallStreamObserver<StatusResponse>) client).isCancelled();
-        }
-
-        @Override
-        public void onNext(StatusResponse response) {
-            if (!isGone()) {
-                client.onNext(response);
+    @Override
+    public void listenBuildHistory(BuildHistoryRequest request, StreamObserver<BuildHistoryEvent> client) {
+        Consumer<BuildHistoryEvent> listener = event -> {
+            if (request.getRef().isEmpty()
+                    || request.getRef().equals(event.getRecord().getRef())) {
+                client.onNext(event);
             }
+        };
+        ((ServerCallStreamObserver<BuildHistoryEvent>) client)
+                .setOnCancelHandler(() -> builds.history().leave(listener));
+        builds.history().listen(request, listener);
+        if (request.getEarlyExit()) {
+            client.onCompleted();
         }
+    }
 
-        @Override
-        public void onError(Throwable failure) {
-            client.onError(failure);
-        }
-
-        @Override
-        public void onCompleted() {
-            if (!isGone()) {
-                client.onCompleted();
+    @Override
+    public void updateBuildHistory(
+            UpdateBuildHistoryRequest request, StreamObserver<UpdateBuildHistoryResponse> client) {
+        answerAll(client, () -> {
+            if (request.getPinned()) {
+                throw EngineException.invalid("a build cannot be pinned: the history has the last "
+                        + BuildHistory.RECORDS_MAX + "; save its log");
             }
-        }
+            if (request.getDelete()) {
+                builds.history().remove(request.getRef());
+            }
+            return List.of(UpdateBuildHistoryResponse.getDefaultInstance());
+        });
     }
 }

@@ -27,6 +27,7 @@ import java.util.Set;
  * client. Several of them at once, if the client wants that.
  */
 final class Exports {
+    private static final String TO_IMAGE = "exporting to image";
     private static final String DIGEST = "containerimage.digest";
     private static final String CONFIG_DIGEST = "containerimage.config.digest";
     static final String DESCRIPTOR = "containerimage.descriptor";
@@ -117,7 +118,7 @@ final class Exports {
             throws Exception {
         Map<String, String> told = new LinkedHashMap<>();
         for (Exporter each : wanted) {
-            told.putAll(feed.during("exporting to image", () -> {
+            told.putAll(feed.during(TO_IMAGE, () -> {
                 List<String> names = names(each);
                 boolean pushed = isPushed(each, names);
                 List<ContentDescriptor> manifests = new ArrayList<>();
@@ -180,8 +181,7 @@ final class Exports {
                     told.putAll(feed.during(
                             "exporting to " + each.getType() + " image format",
                             () -> layout(number, names(each), built, bench, images, build)));
-                default ->
-                    told.putAll(feed.during("exporting to image", () -> image(each, built, bench, images, build)));
+                default -> told.putAll(feed.during(TO_IMAGE, () -> image(each, built, bench, images, build, feed)));
             }
         }
         return told;
@@ -212,11 +212,14 @@ final class Exports {
     }
 
     private static Map<String, String> image(
-            Exporter exporter, Builder.Built built, Workbench bench, Images images, Build build)
+            Exporter exporter, Builder.Built built, Workbench bench, Images images, Build build, StatusFeed feed)
             throws InterruptedException {
         List<String> names = names(exporter);
         boolean pushed = isPushed(exporter, names);
         String id = bench.keep(built.document(), built.files(), names);
+        // Tools read the image from these lines.
+        feed.done(TO_IMAGE, "writing image " + id, 0);
+        names.forEach(name -> feed.done(TO_IMAGE, "naming to " + name, 0));
         if (pushed) {
             push(names, images, build);
         }

@@ -19,6 +19,8 @@ final class Failures {
     private static final int UNKNOWN = 2;
     private static final String TYPES = "github.com/moby/buildkit/";
 
+    static final String CANCELED = "Canceled: context canceled";
+
     private Failures() {}
 
     /**
@@ -31,10 +33,7 @@ final class Failures {
         Status.Builder status = Status.newBuilder().setCode(UNKNOWN).setMessage(failure.text());
         Lines lines = failure.lines();
         if (!lines.equals(Lines.NONE)) {
-            List<Object> ranges = new ArrayList<>();
-            for (int line = lines.first(); line <= lines.last(); line++) {
-                ranges.add(Map.of("start", Map.of("line", line), "end", Map.of("line", line)));
-            }
+
             status.addDetails(detail(
                     "errdefs.Source+json",
                     Map.of(
@@ -47,7 +46,7 @@ final class Failures {
                                     "language",
                                     "Dockerfile"),
                             "ranges",
-                            ranges)));
+                            ranges(lines))));
         }
         if (failure.exitCode() != 0) {
             status.addDetails(detail("gatewayapi.ExitMessage+json", Map.of("Code", failure.exitCode())));
@@ -58,6 +57,15 @@ final class Failures {
     static StatusRuntimeException of(String text) {
         return StatusProto.toStatusRuntimeException(
                 Status.newBuilder().setCode(UNKNOWN).setMessage(text).build());
+    }
+
+    /** Returns lines as clients mark them: one range for each. */
+    static List<Object> ranges(Lines lines) {
+        List<Object> ranges = new ArrayList<>();
+        for (int line = lines.first(); line <= lines.last(); line++) {
+            ranges.add(Map.of("start", Map.of("line", line), "end", Map.of("line", line)));
+        }
+        return ranges;
     }
 
     private static Any detail(String type, Map<String, Object> value) {

@@ -6,6 +6,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 import io.skep.buildkit.gateway.Capability;
+import io.skep.buildkit.gateway.EvaluateRequest;
+import io.skep.buildkit.gateway.EvaluateResponse;
 import io.skep.buildkit.gateway.LLBBridgeGrpc;
 import io.skep.buildkit.gateway.PingRequest;
 import io.skep.buildkit.gateway.PongResponse;
@@ -40,7 +42,7 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
         } catch (StatusRuntimeException e) {
             client.onError(e);
         } catch (InterruptedException e) {
-            client.onError(Failures.of("Canceled: context canceled"));
+            client.onError(Failures.of(Failures.CANCELED));
         }
     }
 
@@ -50,28 +52,46 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
                 client,
                 // Without it clients wait for ever.
                 build -> PongResponse.newBuilder()
-                        .addFrontendCapabilities(
-                                Capability.newBuilder().setId("return").setEnabled(true))
-                        .addFrontendCapabilities(
-                                Capability.newBuilder().setId("proto.refarray").setEnabled(true))
-                        .addLlbCapabilities(Capability.newBuilder()
-                                .setId("exporter.multiple")
-                                .setEnabled(true))
+                        .addFrontendCapabilities(capability("return"))
+                        .addFrontendCapabilities(capability("proto.refarray"))
+                        .addFrontendCapabilities(capability("reference.output"))
+                        .addFrontendCapabilities(capability("gateway.evaluate"))
+                        .addLlbCapabilities(capability("gc.freespacefilter"))
+                        // So that attestations are refused here, with a way out that fits.
+                        .addLlbCapabilities(capability("exporter.image.attestations"))
+                        .addLlbCapabilities(capability("exporter.multiple"))
                         .build());
+    }
+
+    private static Capability capability(String id) {
+        return Capability.newBuilder().setId(id).setEnabled(true).build();
+    }
+
+    /** Clients ask it to keep a linked build open; what is needed of that was taken when the plan was made. */
+    @Override
+    public void evaluate(EvaluateRequest request, StreamObserver<EvaluateResponse> client) {
+        client.onNext(EvaluateResponse.getDefaultInstance());
+        client.onCompleted();
     }
 
     @Override
     public void solve(SolveRequest request, StreamObserver<SolveResponse> client) {
         answer(client, build -> {
-            if (!request.getFrontend().equals("dockerfile.v0")) {
+            // With BUILDKIT_SYNTAX clients name the one that runs others; that argument is looked at with all options.
+            boolean named = request.containsFrontendOpt(KitOptions.BUILD_ARGUMENT + "BUILDKIT_SYNTAX");
+            if (!named && !request.getFrontend().equals("dockerfile.v0")) {
                 throw Failures.of("the frontend \"" + request.getFrontend()
                         + "\" is not there: Skep builds from Dockerfiles, with the one that is built in");
             }
-            Map<String, ByteString> told = build.prepare(request.getFrontendOptMap());
+            Map<String, ByteString> told = build.prepare(
+                    new KitOptions(request.getFrontendOptMap()),
+                    new LinkedBuilds(builds, request.getFrontendInputsMap()));
             // Without an id there is nothing to build.
             return SolveResponse.newBuilder()
                     .setResult(Result.newBuilder()
-                            .setRef(Ref.newBuilder().setId(told.isEmpty() ? PLANNED : ""))
+                            .setRef(Ref.newBuilder()
+                                    .setId(told.isEmpty() ? PLANNED : "")
+                                    .setDefinition(LinkedBuilds.definition(BuildKit.BUILD.get())))
                             .putAllMetadata(told))
                     .build();
         });

@@ -3,25 +3,26 @@ package io.skep.build.kit;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.skep.build.BaseImage;
+import io.skep.build.BaseImages;
 import io.skep.build.BuildException;
 import io.skep.build.BuildRequest;
 import io.skep.build.Builder;
 import io.skep.build.Emulation;
 import io.skep.build.EngineImages;
 import io.skep.build.Plan;
+import io.skep.build.PlanCheck;
 import io.skep.build.Planner;
 import io.skep.build.SharedSteps;
 import io.skep.build.dockerfile.Check;
 import io.skep.build.dockerfile.Dockerfile;
 import io.skep.build.dockerfile.DockerfileException;
+import io.skep.build.dockerfile.Lines;
+import io.skep.build.dockerfile.Warnings;
 import io.skep.buildkit.auth.CredentialsResponse;
 import io.skep.buildkit.control.SolveRequest;
 import io.skep.common.EngineException;
 import io.skep.engine.Engine;
 import io.skep.engine.Workbench;
-import io.skep.engine.record.HostConfig;
-import io.skep.engine.record.Resources;
-import io.skep.engine.record.Ulimit;
 import io.skep.image.oci.Json;
 import io.skep.image.oci.Platform;
 import io.skep.image.oci.Reference;
@@ -32,8 +33,8 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,7 +43,6 @@ import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,10 +52,7 @@ import org.slf4j.LoggerFactory;
  * read and planned, then, when the client has seen that, built.
  */
 final class KitBuild implements Exports.Build {
-    private static final String BUILD_ARGUMENT = "build-arg:";
-    private static final String LABEL = "label:";
-    private static final String REQUEST = "requestid";
-    private static final String CONTEXT = "context:";
+
     private static final String HUB_LOGIN = "https://index.docker.io/v1/";
 
     private static final Logger LOG = LoggerFactory.getLogger(KitBuild.class);
@@ -69,16 +66,20 @@ final class KitBuild implements Exports.Build {
     /** What the client is told in the end: about the image, or why there is none. */
     private final CompletableFuture<Map<String, String>> result = new CompletableFuture<>();
 
-    private Map<String, String> options = Map.of();
+    private KitOptions options = new KitOptions(Map.of());
     private String dockerfileText = "";
     private Exports exports = new Exports(List.of(), false);
     private Caches caches = new Caches("", List.of());
     private @Nullable Workbench bench;
     private @Nullable ClientFiles files;
-    private @Nullable EngineImages images;
+    private Builder.@Nullable BaseTrees trees;
     private List<Part> parts = List.of();
 
+    /** One for each part, once the steps are done. */
+    private List<Builder.Built> made = List.of();
+
     private volatile @Nullable Thread worker;
+    private volatile boolean canceled;
 
     /**
      * What is to be done for one platform.
@@ -108,68 +109,104 @@ final class KitBuild implements Exports.Build {
         return result;
     }
 
-    private String dockerfileName() {
-        return options.getOrDefault("filename", "Dockerfile");
-    }
-
     /**
      * Reads the Dockerfile and finds out what is to be done; returns what the client asks of it instead, if it does.
      */
-    synchronized Map<String, ByteString> prepare(Map<String, String> asked) throws InterruptedException {
-        worker = Thread.currentThread();
-        try {
-            options = asked;
+    synchronized Map<String, ByteString> prepare(KitOptions asked, LinkedBuilds linked) {
+        options = boards == null ? asked : asked.allowing(request.getEntitlementsList());
+        return working(() -> {
             exports = new Exports(request.getExportersList(), boards == null);
-            caches = new Caches(
-                    asked.getOrDefault("cache-imports", ""), request.getCache().getExportsList());
-            refuse();
+            caches =
+                    new Caches(options.text("cache-imports"), request.getCache().getExportsList());
+            options.requireKnown();
             Workbench begun = engine.workbench();
             bench = begun;
-            ClientFiles given = new ClientFiles(this::session, feed, begun, options.getOrDefault("context", ""));
+            ClientFiles given = new ClientFiles(this::session, feed, begun, options.text("context"));
             files = given;
             dockerfileText = feed.during(
-                    "[internal] load build definition from " + dockerfileName(),
-                    () -> given.dockerfile(options.getOrDefault("dockerfilekey", ""), dockerfileName()));
-            if (asked.containsKey(REQUEST)) {
-                return CheckResult.of(dockerfileText, dockerfileName());
-            }
-            Dockerfile file = Dockerfile.parse(dockerfileText);
-            Set<String> violations = Check.violations(file);
-            if (!violations.isEmpty()) {
-                throw Failures.of("lint violation found for rules: " + String.join(", ", violations));
-            }
+                    definitionTitle(), () -> given.dockerfile(options.text("dockerfilekey"), options.dockerfileName()));
             EngineImages found = new EngineImages(
-                    engine.images(), "pull".equals(options.get("image-resolve-mode")), this::login, told -> {});
-            images = found;
-            List<String> platforms = platforms();
-            List<Part> planned = new ArrayList<>();
-            for (String each : platforms) {
-                planned.add(plan(file, each, found, platforms.size() == 1 ? "" : each + " "));
+                    engine.images(), options.text("image-resolve-mode").equals("pull"), this::login, told -> {});
+            trees = image -> linked.tree(image).orElseGet(() -> found.tree(image, begun));
+            BaseImages bases = (name, platform) -> name.startsWith(Planner.LINKED)
+                    ? linked.find(name.substring(Planner.LINKED.length()), platform, begun)
+                    : load(found, name, platform);
+            if (options.isCheck()) {
+                return CheckResult.of(
+                        dockerfileText,
+                        options,
+                        bases,
+                        given.ignored(),
+                        plan -> parts = List.of(new Part("", plan, List.of())));
             }
-            parts = planned;
+            planAll(bases, given.ignored());
             return Map.of();
-        } catch (DockerfileException e) {
-            throw Failures.of(new BuildException(e.text(), e.lines()), dockerfileName(), dockerfileText);
-        } catch (BuildException e) {
-            throw Failures.of(e, dockerfileName(), dockerfileText);
-        } catch (EngineException e) {
-            throw Failures.of(e.text());
-        } catch (InterruptedException | StatusRuntimeException e) {
-            throw e;
+        });
+    }
+
+    private String definitionTitle() {
+        return "[internal] load build definition from " + options.dockerfileName();
+    }
+
+    /** Does something that a cancel interrupts; what goes wrong is thrown as the client is to hear it. */
+    private <T> T working(StatusFeed.Work<T> work) {
+        worker = Thread.currentThread();
+        try {
+            if (canceled || result.isDone()) {
+                throw new InterruptedException();
+            }
+            return work.make();
         } catch (Exception e) {
-            throw Failures.of(String.valueOf(e.getMessage()));
+            throw canceled ? Failures.of(Failures.CANCELED) : failure(e);
         } finally {
             worker = null;
         }
     }
 
-    private Part plan(Dockerfile file, String platform, EngineImages found, String titles) throws InterruptedException {
-        BuildRequest wanted = plannedRequest(platform);
+    private StatusRuntimeException failure(Exception cause) {
+        return switch (cause) {
+            case DockerfileException e -> failure(new BuildException(e.text(), e.lines()));
+            case BuildException e -> Failures.of(e, options.dockerfileName(), dockerfileText);
+            case EngineException e -> Failures.of(e.text());
+            case InterruptedException _ -> Failures.of(Failures.CANCELED);
+            // As another board or build says it.
+            case StatusRuntimeException e -> e;
+            default -> Failures.of(String.valueOf(cause.getMessage()));
+        };
+    }
+
+    private void planAll(BaseImages bases, List<String> ignored) throws InterruptedException {
+        Dockerfile file = Dockerfile.parse(dockerfileText);
+        List<String> platforms = options.platforms();
+        if (platforms.size() > 1) {
+            exports.requireImages();
+        }
+        Warnings warnings = new Warnings(options.checkSettings(file));
+        Check.text(file, warnings);
+        PlanCheck check = new PlanCheck(warnings, ignored);
+        List<Part> planned = new ArrayList<>();
+        try {
+            for (String each : platforms) {
+                planned.add(plan(file, each, bases, platforms.size() == 1 ? "" : each + " ", check));
+            }
+        } finally {
+            warnings.all().forEach(each -> feed.warn(definitionTitle(), each));
+        }
+        if (!warnings.violations().isEmpty()) {
+            throw Failures.of("lint violation found for rules: " + String.join(", ", warnings.violations()));
+        }
+        parts = planned;
+    }
+
+    private Part plan(Dockerfile file, String platform, BaseImages bases, String titles, PlanCheck check)
+            throws InterruptedException {
+        BuildRequest wanted = options.request(platform);
         List<Boards.Board> able = boards == null ? List.of() : boards.able(file, wanted);
         if (!able.isEmpty()) {
             return new Part(platform, null, able);
         }
-        Plan plan = Planner.plan(file, wanted, (name, each) -> load(found, name, each), titles);
+        Plan plan = Planner.plan(file, wanted, bases, titles, check);
+        options.requireAllowed(plan);
         if (boards != null) {
             // Images may bring programs of their own.
             able = boards.able(plan.programs().keySet());
@@ -191,50 +228,9 @@ final class KitBuild implements Exports.Build {
         }
     }
 
-    private void refuse() {
-        String request = options.getOrDefault(REQUEST, CheckResult.REQUEST);
-        if (!request.equals(CheckResult.REQUEST)) {
-            throw EngineException.invalid("the request " + request + " is not there: use --check");
-        }
-    }
-
     @Override
     public ClientSession session() throws IOException, InterruptedException {
         return KitSessions.await(session, request.getSession());
-    }
-
-    /** Returns the platforms that are wanted, each once; the empty one is that of this host. */
-    private List<String> platforms() {
-        List<String> platforms = Stream.of(options.getOrDefault("platform", "").split(",", -1))
-                .map(String::strip)
-                .distinct()
-                .toList();
-        if (platforms.size() > 1) {
-            exports.requireImages();
-        }
-        return platforms;
-    }
-
-    private BuildRequest plannedRequest(String platform) {
-        Map<String, @Nullable String> arguments = new LinkedHashMap<>();
-        Map<String, String> labels = new LinkedHashMap<>();
-        Map<String, String> contexts = new LinkedHashMap<>();
-        options.forEach((name, value) -> {
-            if (name.startsWith(BUILD_ARGUMENT)) {
-                arguments.put(name.substring(BUILD_ARGUMENT.length()), value);
-            } else if (name.startsWith(LABEL)) {
-                labels.put(name.substring(LABEL.length()), value);
-            } else if (name.startsWith(CONTEXT)) {
-                contexts.put(name.substring(CONTEXT.length()), value);
-            }
-        });
-        return new BuildRequest(
-                options.getOrDefault("target", ""),
-                arguments,
-                labels,
-                platform,
-                Platform.host().toString(),
-                contexts);
     }
 
     /** As X-Registry-Auth has it. */
@@ -257,60 +253,70 @@ final class KitBuild implements Exports.Build {
 
     /** Builds what was planned; the result tells how it went. */
     synchronized void build() {
-        Workbench begun = bench;
-        EngineImages found = images;
-        List<Part> planned = parts;
-        ClientFiles given = files;
-        if (begun == null || found == null || planned.isEmpty() || given == null) {
-            result.complete(Map.of());
-            return;
-        }
-        worker = Thread.currentThread();
-        SharedSteps steps = new SharedSteps();
         try {
-            List<Plan> own = planned.stream()
-                    .filter(each -> each.boards().isEmpty())
-                    .flatMap(each -> Optional.ofNullable(each.plan()).stream())
-                    .toList();
-            given.plan(own, own.size() == planned.size());
-            steps = caches.read(engine.images(), this, feed);
-            Builder.Settings settings = new Builder.Settings(
-                    !options.containsKey("no-cache"), host(), plannedRequest("").date(), steps);
-            List<Builder.Built> all = makeAll(
-                    planned,
-                    plan -> new Builder(
-                                    begun,
-                                    image -> found.tree(image, begun),
-                                    given,
-                                    settings,
-                                    feed,
-                                    InstantSource.system())
-                            .build(plan),
-                    begun);
-            all.forEach(caches::mark);
-            Map<String, String> answer = all.size() == 1
-                    ? exports.make(all.getFirst(), begun, engine.images(), this, feed)
-                    : exports.together(all, begun, engine.images(), this, feed);
-            caches.write(Builder.Built.together(all), begun, engine.images(), this, feed);
-            end(answer, null);
-        } catch (BuildException e) {
-            end(Map.of(), Failures.of(e, dockerfileName(), dockerfileText));
-        } catch (EngineException e) {
-            end(Map.of(), Failures.of(e.text()));
-        } catch (InterruptedException e) {
-            end(Map.of(), Failures.of("Canceled: context canceled"));
+            end(parts.isEmpty() ? Map.of() : working(this::export), null);
         } catch (StatusRuntimeException e) {
-            // As another board says it.
             end(Map.of(), e);
-        } catch (Exception e) {
-            end(Map.of(), Failures.of(String.valueOf(e.getMessage())));
         } finally {
-            steps.close();
             if (!result.isDone()) {
                 end(Map.of(), Failures.of("the build ended by a fault of the engine, which its log names"));
             }
-            worker = null;
         }
+    }
+
+    private Map<String, String> export() throws Exception {
+        Workbench begun = Objects.requireNonNull(bench);
+        List<Builder.Built> all = make();
+        all.forEach(caches::mark);
+        Map<String, String> answer = all.size() == 1
+                ? exports.make(all.getFirst(), begun, engine.images(), this, feed)
+                : exports.together(all, begun, engine.images(), this, feed);
+        caches.write(Builder.Built.together(all), begun, engine.images(), this, feed);
+        return answer;
+    }
+
+    /** Does the steps ahead of time for another build, whose bench keeps the files. */
+    synchronized Builder.Built lend(String platform, Workbench other) {
+        if (options.isCheck()) {
+            // The configuration is all that a check needs.
+            Plan plan = parts.isEmpty() ? null : parts.getFirst().plan();
+            return new Builder.Built(plan == null ? Map.of() : plan.document(), Workbench.Tree.EMPTY, List.of());
+        }
+        for (int i = 0; i < parts.size(); i++) {
+            String own = parts.get(i).platform();
+            if (parts.size() == 1
+                    || own.equals(platform.isEmpty() ? Platform.host().toString() : platform)) {
+                Builder.Built built = working(this::make).get(i);
+                other.hold(built.files());
+                return new Builder.Built(new LinkedHashMap<>(built.document()), built.files(), built.steps());
+            }
+        }
+        throw new BuildException(
+                "this target is not built for " + platform + ": give both the same platforms", Lines.NONE);
+    }
+
+    /** Does the steps, once. */
+    private List<Builder.Built> make() throws Exception {
+        if (!made.isEmpty()) {
+            return made;
+        }
+        Workbench begun = Objects.requireNonNull(bench);
+        ClientFiles given = Objects.requireNonNull(files);
+        Builder.BaseTrees bases = Objects.requireNonNull(trees);
+        List<Plan> own = parts.stream()
+                .filter(each -> each.boards().isEmpty())
+                .flatMap(each -> Optional.ofNullable(each.plan()).stream())
+                .toList();
+        given.plan(own, own.size() == parts.size());
+        try (SharedSteps steps = caches.read(engine.images(), this, feed)) {
+            Builder.Settings settings = new Builder.Settings(
+                    options::usesCache, options.host(), options.request("").date(), steps);
+            made = makeAll(
+                    parts,
+                    plan -> new Builder(begun, bases, given, settings, feed, InstantSource.system()).build(plan),
+                    begun);
+        }
+        return made;
     }
 
     /** Builds on this board. */
@@ -331,7 +337,10 @@ final class KitBuild implements Exports.Build {
                 if (others != null && !part.boards().isEmpty()) {
                     count++;
                     works.submit(() -> {
-                        built.put(part, others.build(part.boards(), part.platform(), options, session(), begun, feed));
+                        built.put(
+                                part,
+                                others.build(
+                                        part.boards(), part.platform(), options.options(), session(), begun, feed));
                         return true;
                     });
                 }
@@ -359,31 +368,6 @@ final class KitBuild implements Exports.Build {
         return all.stream().map(built::get).toList();
     }
 
-    private HostConfig host() {
-        Resources.Builder resources = Resources.newBuilder().setCgroupParent(options.getOrDefault("cgroup-parent", ""));
-        for (String limit : options.getOrDefault("ulimit", "").split(",", -1)) {
-            String[] parts = limit.split("[=:]", 3);
-            if (parts.length > 1) {
-                resources.addUlimits(Ulimit.newBuilder()
-                        .setName(parts[0])
-                        .setSoft(Long.parseLong(parts[1]))
-                        .setHard(Long.parseLong(parts[parts.length - 1])));
-            }
-        }
-        List<String> hosts = new ArrayList<>();
-        for (String host : options.getOrDefault("add-hosts", "").split(",", -1)) {
-            if (!host.isEmpty()) {
-                hosts.add(host.replaceFirst("=", ":"));
-            }
-        }
-        return HostConfig.newBuilder()
-                .setResources(resources)
-                .setNetworkMode(options.getOrDefault("force-network-mode", ""))
-                .setShmSize(Long.parseLong(options.getOrDefault("shm-size", "0")))
-                .addAllExtraHosts(hosts)
-                .build();
-    }
-
     /** Ends the build; what it used is gone before the client hears of it. */
     synchronized void end(Map<String, String> answer, @Nullable StatusRuntimeException failure) {
         Workbench begun = bench;
@@ -394,8 +378,9 @@ final class KitBuild implements Exports.Build {
             if (given != null) {
                 given.close();
             }
-        } catch (IOException e) {
-            LOG.warn("copies of contexts are not let go of: {}", e.getMessage());
+        } catch (IOException | EngineException | StatusRuntimeException e) {
+            // As on a full disk; the client must hear of the end all the same.
+            LOG.warn("something of a build is left until the next start: {}", e.getMessage());
         }
         feed.end();
         if (failure == null) {
@@ -407,10 +392,11 @@ final class KitBuild implements Exports.Build {
 
     /** Gives the build up; returns at once. */
     void cancel() {
+        canceled = true;
         Thread working = worker;
         if (working != null) {
             working.interrupt();
         }
-        Thread.ofVirtual().name("build-cancel").start(() -> end(Map.of(), Failures.of("Canceled: context canceled")));
+        Thread.ofVirtual().name("build-cancel").start(() -> end(Map.of(), Failures.of(Failures.CANCELED)));
     }
 }

@@ -1,13 +1,18 @@
 package io.skep.build.kit;
 
+import io.skep.buildkit.control.BuildRecord;
 import io.skep.buildkit.control.SolveRequest;
+import io.skep.buildkit.control.StatusResponse;
 import io.skep.engine.Engine;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The builds that are under way, by the names that clients gave them. Calls about one may come before it. */
@@ -16,6 +21,7 @@ final class KitBuilds {
 
     private final Engine engine;
     private final KitSessions sessions;
+    private final BuildHistory history;
     private final @Nullable BoardBuilds boards;
     private final Map<String, CompletableFuture<KitBuild>> byReference = new ConcurrentHashMap<>();
 
@@ -24,13 +30,50 @@ final class KitBuilds {
         this.boards = boards;
         this.engine = engine;
         this.sessions = sessions;
+        this.history =
+                new BuildHistory(engine.settings().dataRoot().resolve("engine").resolve("build-history"));
     }
 
-    KitBuild begin(SolveRequest request) {
+    BuildHistory history() {
+        return history;
+    }
+
+    /**
+     * Begins a build.
+     *
+     * @param client hears the answer or the failure, when the history has it
+     */
+    KitBuild begin(SolveRequest request, BiConsumer<Map<String, String>, Throwable> client) {
         KitBuild build = new KitBuild(engine, boards, request, sessions.of(request.getSession()));
+        // What is built for another board is in that one's history.
+        boolean recorded = boards != null && !request.getInternal();
+        BuildRecord record = BuildRecords.begun(request, Instant.now());
+        if (recorded) {
+            history.begin(record);
+        }
+        var _ = build.result().whenComplete((answer, failure) -> {
+            try {
+                if (recorded) {
+                    List<StatusResponse> progress = build.feed().withoutSecrets();
+                    history.end(BuildRecords.ended(record, progress, answer, failure, Instant.now()), progress);
+                }
+            } finally {
+                forget(request.getRef(), recorded);
+                client.accept(answer, failure);
+            }
+        });
         place(request.getRef()).complete(build);
-        var _ = build.result().whenComplete((answer, failure) -> byReference.remove(request.getRef()));
         return build;
+    }
+
+    /** A short build can be over before its progress is asked for; one without a record stays for that long. */
+    private void forget(String reference, boolean recorded) {
+        if (recorded) {
+            byReference.remove(reference);
+        } else {
+            CompletableFuture.delayedExecutor(PATIENCE_SECONDS, TimeUnit.SECONDS, Runnable::run)
+                    .execute(() -> byReference.remove(reference));
+        }
     }
 
     private CompletableFuture<KitBuild> place(String reference) {

@@ -5,9 +5,13 @@ import com.google.protobuf.Timestamp;
 import io.grpc.stub.StreamObserver;
 import io.skep.build.Progress;
 import io.skep.build.Step;
+import io.skep.build.dockerfile.Rule;
+import io.skep.build.dockerfile.Warnings;
 import io.skep.buildkit.control.StatusResponse;
 import io.skep.buildkit.control.Vertex;
 import io.skep.buildkit.control.VertexLog;
+import io.skep.buildkit.control.VertexStatus;
+import io.skep.buildkit.control.VertexWarning;
 import io.skep.common.Digests;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -15,21 +19,31 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What clients see of a build: its steps, and what their programs write.
  *
- * <p>Whoever comes late is told all from the begin. Of what one step writes {@value #LOG_BYTES_MAX} bytes are told.
+ * <p>Whoever comes late is told the {@link Transcript}. Of what one step writes {@value #LOG_BYTES_MAX} bytes are told.
  */
 final class StatusFeed implements Progress {
     private static final int LOG_BYTES_MAX = 2 << 20;
+
+    /** Of another board's steps only the titles are known; a variable may stand for the kind of a mount. */
+    private static final Pattern MOUNTS_SECRET = Pattern.compile("(?i)type=\\W*(secret|\\$)");
+
     private static final String CLIPPED = "\n[output clipped, log limit 2MiB reached]\n";
 
-    private final List<StatusResponse> told = new ArrayList<>();
+    private final Transcript told = new Transcript();
     private final List<StreamObserver<StatusResponse>> observers = new ArrayList<>();
     private final Map<String, Vertex> vertexes = new HashMap<>();
     private final Map<String, Integer> logBytes = new HashMap<>();
+
+    /** Keeps steps of one title apart where a client shows several builds together. */
+    private final String build = UUID.randomUUID().toString();
+
     private boolean ended;
 
     /** Something that is done beside the steps of the Dockerfile. */
@@ -40,7 +54,7 @@ final class StatusFeed implements Progress {
 
     /** Tells an observer all that was and will be. */
     synchronized void follow(StreamObserver<StatusResponse> observer) {
-        told.forEach(observer::onNext);
+        told.all().forEach(observer::onNext);
         if (ended) {
             observer.onCompleted();
         } else {
@@ -60,6 +74,43 @@ final class StatusFeed implements Progress {
         }
     }
 
+    private synchronized void withhold(String vertex) {
+        told.withhold(vertex);
+    }
+
+    /** Returns what was told and may be kept. */
+    synchronized List<StatusResponse> withoutSecrets() {
+        return told.withoutSecrets();
+    }
+
+    /** Shows a warning under the work of a title. */
+    void warn(String title, Warnings.Warning warning) {
+        Rule rule = warning.rule();
+        tell(StatusResponse.newBuilder()
+                .addWarnings(VertexWarning.newBuilder()
+                        .setVertex(digest(title))
+                        .setLevel(1)
+                        .setSummary(rule.title() + ": " + warning.detail() + " (line "
+                                + warning.lines().first() + ")")
+                        .addDetail(rule.description())
+                        .setUrl(rule.url()))
+                .build());
+    }
+
+    /** Shows a finished part of the work of a title, with its bytes unless they are 0. */
+    void done(String title, String part, long bytes) {
+        Timestamp now = now();
+        tell(StatusResponse.newBuilder()
+                .addStatuses(VertexStatus.newBuilder()
+                        .setVertex(digest(title))
+                        .setId(part)
+                        .setCurrent(bytes)
+                        .setTimestamp(now)
+                        .setStarted(now)
+                        .setCompleted(now))
+                .build());
+    }
+
     private synchronized void tell(StatusResponse response) {
         told.add(response);
         observers.forEach(observer -> observer.onNext(response));
@@ -75,6 +126,9 @@ final class StatusFeed implements Progress {
         String prefix = platform + ' ' + board + ' ';
         for (Vertex each : there.getVertexesList()) {
             String name = each.getName();
+            if (MOUNTS_SECRET.matcher(name).find()) {
+                withhold(digest(prefix + each.getDigest()));
+            }
             here.addVertexes(each.toBuilder()
                     .setDigest(digest(prefix + each.getDigest()))
                     .setName(name.startsWith("[") ? "[" + platform + " " + name.substring(1) : platform + " " + name));
@@ -86,12 +140,12 @@ final class StatusFeed implements Progress {
     }
 
     /** Returns what stands for a step in all that is told of it. */
-    static String digest(Step step) {
+    private String digest(Step step) {
         return digest(step.label().title() + step.label().lines());
     }
 
-    private static String digest(String title) {
-        return Digests.of(title.getBytes(StandardCharsets.UTF_8));
+    private String digest(String title) {
+        return Digests.of((build + title).getBytes(StandardCharsets.UTF_8));
     }
 
     private static Timestamp now() {
@@ -145,6 +199,9 @@ final class StatusFeed implements Progress {
 
     @Override
     public void started(Step step) {
+        if (step instanceof Step.Run run && !run.secrets().isEmpty()) {
+            withhold(digest(step));
+        }
         begin(digest(step), step.label().title());
     }
 

@@ -1,0 +1,96 @@
+package io.skep.build;
+
+import io.skep.common.EngineException;
+import io.skep.engine.Engine;
+import io.skep.engine.Workbench.Kept;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Which part of the cache of builds a user means.
+ *
+ * @param filters as BuildKit writes them, such as {@code type==regular,id~=ab}; one of them must hold in all its parts
+ * @param before when it was made, or used last if it is a folder
+ */
+public record CacheSelection(List<String> filters, Instant before) {
+    private static final Pattern CONDITION = Pattern.compile("(id|type|description)(==|!=|~=)\"?(.*?)\"?");
+
+    /**
+     * Where a prune stops; each is 0 when nothing is said.
+     *
+     * @param reservedBytes a cache of this size is pruned no further, whatever the others say
+     * @param usedBytesMax what the cache may take
+     * @param freeBytesMin what is to be free on its disk
+     */
+    public record Limits(long reservedBytes, long usedBytesMax, long freeBytesMin) {
+        long keptBytes(long usedBytes, long freeBytes) {
+            long kept = usedBytesMax;
+            if (freeBytesMin > 0) {
+                long fitting = usedBytes + freeBytes - freeBytesMin;
+                kept = usedBytesMax > 0 ? Math.min(kept, fitting) : fitting;
+            }
+            return Math.max(kept, reservedBytes);
+        }
+    }
+
+    /** Returns what is meant, the oldest first. */
+    public List<Kept> of(List<Kept> all) {
+        Predicate<Kept> meant = filters.stream()
+                .filter(each -> !each.isEmpty())
+                .map(CacheSelection::filter)
+                .reduce(Predicate::or)
+                .orElse(_ -> true);
+        return all.stream()
+                .filter(each -> each.created().isBefore(before))
+                .filter(meant)
+                .sorted(Comparator.comparing(Kept::created))
+                .toList();
+    }
+
+    /** Forgets what is meant until the cache is within the limits; returns what is gone. */
+    public List<Kept> prune(Engine engine, Limits limits) {
+        List<Kept> all = engine.buildCache();
+        long usedBytes = all.stream().mapToLong(Kept::sizeBytes).sum();
+        long keptBytes = limits.keptBytes(
+                usedBytes, engine.settings().dataRoot().toFile().getUsableSpace());
+        Set<String> unwanted = new HashSet<>();
+        for (Kept each : of(all)) {
+            if (keptBytes == 0 || usedBytes > keptBytes) {
+                unwanted.add(each.id());
+                usedBytes -= each.sizeBytes();
+            }
+        }
+        return engine.pruneBuildCache(each -> unwanted.contains(each.id()));
+    }
+
+    private static Predicate<Kept> filter(String text) {
+        return Stream.of(text.split(",", -1)).map(CacheSelection::condition).reduce(_ -> true, Predicate::and);
+    }
+
+    private static Predicate<Kept> condition(String text) {
+        Matcher parts = CONDITION.matcher(text);
+        if (!parts.matches()) {
+            throw EngineException.invalid(
+                    "the filter " + text + " of the build cache is not there: use until, id, type or description");
+        }
+        Function<Kept, String> field = switch (parts.group(1)) {
+            case "id" -> Kept::id;
+            case "type" -> Kept::type;
+            default -> Kept::description;
+        };
+        String value = parts.group(3);
+        return switch (parts.group(2)) {
+            case "==" -> each -> field.apply(each).equals(value);
+            case "!=" -> each -> !field.apply(each).equals(value);
+            default -> each -> field.apply(each).contains(value);
+        };
+    }
+}

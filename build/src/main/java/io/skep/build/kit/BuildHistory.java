@@ -1,0 +1,153 @@
+package io.skep.build.kit;
+
+import io.skep.buildkit.control.BuildHistoryEvent;
+import io.skep.buildkit.control.BuildHistoryEvent.Type;
+import io.skep.buildkit.control.BuildHistoryRequest;
+import io.skep.buildkit.control.BuildRecord;
+import io.skep.buildkit.control.StatusResponse;
+import io.skep.common.Digests;
+import io.skep.common.EngineException;
+import io.skep.common.Times;
+import io.skep.linux.AtomicFiles;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The builds that run, and the last {@value #RECORDS_MAX} that have ended.
+ *
+ * <p>Each that has ended is one file, whole or not there: its record, then its progress, each message after its length.
+ * Nothing of these is held in memory. No build fails for its history: what cannot be written or read is left out.
+ */
+final class BuildHistory {
+    static final int RECORDS_MAX = 50;
+    private static final Logger LOG = LoggerFactory.getLogger(BuildHistory.class);
+
+    private final Path folder;
+    private final Map<String, BuildRecord> running = new HashMap<>();
+    private final Set<Consumer<BuildHistoryEvent>> listeners = new CopyOnWriteArraySet<>();
+
+    BuildHistory(Path folder) {
+        this.folder = folder;
+    }
+
+    synchronized void begin(BuildRecord record) {
+        running.put(record.getRef(), record);
+        tell(Type.STARTED, record);
+    }
+
+    synchronized void end(BuildRecord record, List<StatusResponse> progress) {
+        running.remove(record.getRef());
+        try {
+            ByteArrayOutputStream content = new ByteArrayOutputStream();
+            record.writeDelimitedTo(content);
+            for (StatusResponse each : progress) {
+                each.writeDelimitedTo(content);
+            }
+            Files.createDirectories(
+                    folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            for (Path old : files().stream().skip(RECORDS_MAX - 1).toList()) {
+                Files.delete(old);
+            }
+            AtomicFiles.write(file(record.getRef()), content.toByteArray());
+            Files.setLastModifiedTime(file(record.getRef()), FileTime.from(Times.of(record.getCompletedAt())));
+        } catch (IOException e) {
+            LOG.warn("a build is missing from the history in {}: {}", folder, e.getMessage());
+        }
+        tell(Type.COMPLETE, record);
+    }
+
+    /** Tells what there is; then, unless the request wants no more, what happens until {@link #leave}. */
+    synchronized void listen(BuildHistoryRequest request, Consumer<BuildHistoryEvent> listener) {
+        running.values().forEach(record -> listener.accept(event(Type.STARTED, record)));
+        if (!request.getActiveOnly()) {
+            for (Path file : request.getRef().isEmpty() ? files() : List.of(file(request.getRef()))) {
+                record(file).ifPresent(record -> listener.accept(event(Type.COMPLETE, record)));
+            }
+        }
+        if (!request.getEarlyExit()) {
+            listeners.add(listener);
+        }
+    }
+
+    void leave(Consumer<BuildHistoryEvent> listener) {
+        listeners.remove(listener);
+    }
+
+    /** Tells the progress of a build that has ended; returns whether there is one. */
+    boolean replay(String reference, Consumer<StatusResponse> client) throws IOException {
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(file(reference)))) {
+            var _ = BuildRecord.parseDelimitedFrom(in);
+            StatusResponse next;
+            while ((next = StatusResponse.parseDelimitedFrom(in)) != null) {
+                client.accept(next);
+            }
+            return true;
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    synchronized void remove(String reference) throws IOException {
+        if (running.containsKey(reference)) {
+            throw EngineException.conflict("the build " + reference + " still runs: remove it when it has ended");
+        }
+        if (!Files.deleteIfExists(file(reference))) {
+            throw EngineException.notFound(
+                    "the build " + reference + " is not in the history: see docker buildx history ls");
+        }
+        tell(Type.DELETED, BuildRecord.newBuilder().setRef(reference).build());
+    }
+
+    private void tell(Type type, BuildRecord record) {
+        listeners.forEach(each -> each.accept(event(type, record)));
+    }
+
+    private static BuildHistoryEvent event(Type type, BuildRecord record) {
+        return BuildHistoryEvent.newBuilder().setType(type).setRecord(record).build();
+    }
+
+    /** A client makes the reference up, so it is no name for a file. */
+    private Path file(String reference) {
+        return folder.resolve(
+                Digests.of(reference.getBytes(StandardCharsets.UTF_8)).substring("sha256:".length()));
+    }
+
+    /** Returns all files, the newest first. */
+    private List<Path> files() {
+        return Stream.ofNullable(folder.toFile().listFiles())
+                .flatMap(Stream::of)
+                .sorted(Comparator.comparingLong(File::lastModified).reversed())
+                .map(File::toPath)
+                .toList();
+    }
+
+    private Optional<BuildRecord> record(Path file) {
+        try (InputStream in = Files.newInputStream(file)) {
+            // One that was cut off while it was written has another name.
+            return Optional.ofNullable(BuildRecord.parseDelimitedFrom(in))
+                    .filter(record -> file(record.getRef()).equals(file));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+}

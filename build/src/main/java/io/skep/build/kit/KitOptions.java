@@ -1,0 +1,151 @@
+package io.skep.build.kit;
+
+import io.skep.build.BuildException;
+import io.skep.build.BuildRequest;
+import io.skep.build.Plan;
+import io.skep.build.Step;
+import io.skep.build.dockerfile.Dockerfile;
+import io.skep.build.dockerfile.Frontend;
+import io.skep.build.dockerfile.Lines;
+import io.skep.common.EngineException;
+import io.skep.engine.record.HostConfig;
+import io.skep.engine.record.Resources;
+import io.skep.engine.record.Ulimit;
+import io.skep.image.oci.Platform;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The flags of a client's command line, as BuildKit's protocol names them. */
+record KitOptions(Map<String, String> options) {
+    static final String BUILD_ARGUMENT = "build-arg:";
+    private static final String LABEL = "label:";
+    private static final String CONTEXT = "context:";
+    private static final String REQUEST = "requestid";
+    private static final String HOST_NETWORK = "network.host";
+
+    /** Skep's own; as an option it reaches the other boards that build. */
+    private static final String NO_HOST_NETWORK = "skep.no-host-network";
+
+    /** Returns the same with what a user has not allowed. */
+    KitOptions allowing(List<String> entitlements) {
+        Map<String, String> all = new LinkedHashMap<>(options);
+        if (!entitlements.contains(HOST_NETWORK)) {
+            all.put(NO_HOST_NETWORK, "");
+        }
+        return new KitOptions(all);
+    }
+
+    /** Returns an option, empty when it is not given. */
+    String text(String name) {
+        return options.getOrDefault(name, "");
+    }
+
+    String dockerfileName() {
+        return options.getOrDefault("filename", "Dockerfile");
+    }
+
+    boolean isCheck() {
+        return options.containsKey(REQUEST);
+    }
+
+    /** Returns which warnings count; the command line wins over the Dockerfile. */
+    String checkSettings(Dockerfile file) {
+        return options.getOrDefault(
+                BUILD_ARGUMENT + "BUILDKIT_DOCKERFILE_CHECK", file.directives().getOrDefault("check", ""));
+    }
+
+    boolean usesCache(String stage) {
+        String stages = options.get("no-cache");
+        return stages == null
+                || (!stages.isEmpty() && Stream.of(stages.split(",", -1)).noneMatch(stage::equalsIgnoreCase));
+    }
+
+    /** Returns the platforms that are wanted, each once; the empty one is that of this host. */
+    List<String> platforms() {
+        return Stream.of(text("platform").split(",", -1))
+                .map(String::strip)
+                .distinct()
+                .toList();
+    }
+
+    /** Refuses by name what Skep cannot do. */
+    void requireKnown() {
+        if (isCheck() && !text(REQUEST).equals(CheckResult.REQUEST)) {
+            throw EngineException.invalid("the request " + text(REQUEST) + " is not there: use --check");
+        }
+        String syntax = text(BUILD_ARGUMENT + "BUILDKIT_SYNTAX");
+        if (!syntax.isEmpty()) {
+            Frontend.require(syntax, Lines.NONE);
+        }
+        options.forEach((name, value) -> {
+            // What is inline-only clients add by themselves, for builders that can.
+            if (name.startsWith("attest:") && !value.contains("inline-only=true") && !value.contains("disabled=true")) {
+                String kind = name.substring("attest:".length());
+                throw EngineException.invalid(
+                        "the attestation " + kind + " is not there: Skep makes none; build without it");
+            }
+        });
+    }
+
+    /** Refuses a Dockerfile that takes the host's network without the user's word. */
+    void requireAllowed(Plan plan) {
+        for (Step step : plan.steps()) {
+            if (step instanceof Step.Run run && run.network().equals("host") && options.containsKey(NO_HOST_NETWORK)) {
+                throw new BuildException(
+                        HOST_NETWORK + " is not allowed: build with --allow " + HOST_NETWORK,
+                        run.label().lines());
+            }
+        }
+    }
+
+    BuildRequest request(String platform) {
+        Map<String, @Nullable String> arguments = new LinkedHashMap<>();
+        Map<String, String> labels = new LinkedHashMap<>();
+        Map<String, String> contexts = new LinkedHashMap<>();
+        options.forEach((name, value) -> {
+            if (name.startsWith(BUILD_ARGUMENT)) {
+                arguments.put(name.substring(BUILD_ARGUMENT.length()), value);
+            } else if (name.startsWith(LABEL)) {
+                labels.put(name.substring(LABEL.length()), value);
+            } else if (name.startsWith(CONTEXT)) {
+                contexts.put(name.substring(CONTEXT.length()), value);
+            }
+        });
+        return new BuildRequest(
+                options.getOrDefault("target", ""),
+                arguments,
+                labels,
+                platform,
+                Platform.host().toString(),
+                contexts);
+    }
+
+    HostConfig host() {
+        Resources.Builder resources = Resources.newBuilder().setCgroupParent(options.getOrDefault("cgroup-parent", ""));
+        for (String limit : options.getOrDefault("ulimit", "").split(",", -1)) {
+            String[] parts = limit.split("[=:]", 3);
+            if (parts.length > 1) {
+                resources.addUlimits(Ulimit.newBuilder()
+                        .setName(parts[0])
+                        .setSoft(Long.parseLong(parts[1]))
+                        .setHard(Long.parseLong(parts[parts.length - 1])));
+            }
+        }
+        List<String> hosts = new ArrayList<>();
+        for (String host : options.getOrDefault("add-hosts", "").split(",", -1)) {
+            if (!host.isEmpty()) {
+                hosts.add(host.replaceFirst("=", ":"));
+            }
+        }
+        return HostConfig.newBuilder()
+                .setResources(resources)
+                .setNetworkMode(options.getOrDefault("force-network-mode", ""))
+                .setShmSize(Long.parseLong(options.getOrDefault("shm-size", "0")))
+                .addAllExtraHosts(hosts)
+                .build();
+    }
+}

@@ -1,0 +1,72 @@
+package io.skep.build.kit;
+
+import com.google.protobuf.ByteString;
+import io.skep.build.Remote;
+import io.skep.buildkit.control.StatusResponse;
+import io.skep.buildkit.control.VertexLog;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * What was told of a build, for whoever comes late and for the history. Of the output of its programs the last
+ * {@value #OUTPUT_BYTES_MAX} bytes are held. For one thread at a time.
+ */
+final class Transcript {
+    private static final int OUTPUT_BYTES_MAX = 1 << 20;
+    private static final ByteString WITHHELD =
+            ByteString.copyFromUtf8("[the output of a step with secrets is not kept]\n");
+
+    private final Map<Long, StatusResponse> told = new LinkedHashMap<>();
+    private final Deque<Long> outputs = new ArrayDeque<>();
+    private final Set<String> withSecrets = new HashSet<>();
+    private long count;
+    private long outputBytes;
+
+    void add(StatusResponse response) {
+        told.put(++count, response);
+        if (response.getLogsCount() > 0) {
+            outputs.add(count);
+            outputBytes += response.getSerializedSize();
+        }
+        while (outputBytes > OUTPUT_BYTES_MAX) {
+            outputBytes -= Objects.requireNonNull(told.remove(outputs.remove())).getSerializedSize();
+        }
+    }
+
+    /** Notes that a step is given secrets, which it could print in any form. */
+    void withhold(String vertex) {
+        withSecrets.add(vertex);
+    }
+
+    List<StatusResponse> all() {
+        return List.copyOf(told.values());
+    }
+
+    /** Returns what may be written to a disk. */
+    List<StatusResponse> withoutSecrets() {
+        Set<String> noted = new HashSet<>();
+        List<StatusResponse> kept = new ArrayList<>();
+        for (StatusResponse each : told.values()) {
+            StatusResponse.Builder clean = each.toBuilder().clearLogs().clearVertexes();
+            each.getVertexesList()
+                    .forEach(vertex ->
+                            clean.addVertexes(vertex.toBuilder().setError(Remote.withoutLogins(vertex.getError()))));
+            for (VertexLog log : each.getLogsList()) {
+                if (!withSecrets.contains(log.getVertex())) {
+                    clean.addLogs(log);
+                } else if (noted.add(log.getVertex())) {
+                    clean.addLogs(log.toBuilder().setMsg(WITHHELD));
+                }
+            }
+            kept.add(clean.build());
+        }
+        return kept;
+    }
+}

@@ -1,0 +1,68 @@
+package io.skep.engine;
+
+import com.google.protobuf.Any;
+import io.skep.common.EngineException;
+import io.skep.containerd.runc.Options;
+import io.skep.engine.record.Config;
+import io.skep.engine.record.HostConfig;
+import io.skep.engine.runtime.OciSpecification;
+import io.skep.engine.runtime.OciSpecification.Surroundings;
+import io.skep.engine.runtime.Runtimes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Variables of a container's process that reach no disk.
+ *
+ * <p>containerd stores each specification in its database, so it gets one without them. The whole one lies in memory,
+ * beside a script that stands in for the runtime: it points the bundle there and then becomes the runtime.
+ */
+final class SecretVariables {
+    private static final String SCRIPT = """
+            #!/bin/sh
+            here=${0%/*} previous=
+            for word; do
+              [ "$previous" != --bundle ] || ln -sf "$here/config.json" "$word/config.json" || exit
+              previous=$word
+            done
+            IFS= read -r runtime <"$here/program"
+            exec "$runtime" "$@"
+            """;
+
+    private final List<String> variables;
+    private final Path memory;
+
+    /** @param memory a folder in memory, which must stay until the container is gone */
+    SecretVariables(List<String> variables, Path memory) {
+        for (String each : variables) {
+            if (each.indexOf('\0') >= 0) {
+                // A runtime would refuse it too, and quote the value.
+                throw EngineException.invalid("the secret for the variable " + each.substring(0, each.indexOf('='))
+                        + " holds a NUL byte: mount it as a file");
+            }
+        }
+        this.variables = List.copyOf(variables);
+        this.memory = memory;
+    }
+
+    /** Writes the whole specification; returns the options for the task that is to use it. */
+    Any prepare(Config config, HostConfig host, Surroundings around, Runtimes runtimes) throws IOException {
+        Any whole = OciSpecification.of(config.toBuilder().addAllEnv(variables).build(), host, around);
+        Files.write(memory.resolve("config.json"), whole.getValue().toByteArray());
+        Any usual = runtimes.of(host.getRuntime()).getOptions();
+        Options options = Options.parseFrom(usual.getValue());
+        Files.writeString(
+                memory.resolve("program"),
+                (options.getBinaryName().isEmpty() ? "runc" : options.getBinaryName()) + "\n");
+        Path script = Files.writeString(memory.resolve("runtime"), SCRIPT);
+        Files.setAttribute(script, "unix:mode", 0700);
+        Options own = options.toBuilder()
+                .setBinaryName(script.toString())
+                // crun keeps a copy of the specification with its state.
+                .setRoot(memory.resolve("state").toString())
+                .build();
+        return usual.toBuilder().setValue(own.toByteString()).build();
+    }
+}

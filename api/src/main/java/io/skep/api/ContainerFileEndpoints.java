@@ -73,7 +73,11 @@ final class ContainerFileEndpoints {
     }
 
     private Reply changes(Call call) {
-        return Reply.json(RecordJson.array(container(call).files().changes()));
+        // Field by field, as there may be very many.
+        return Reply.json(JsonOut.array(container(call).files().changes(), (out, change) -> {
+            out.text("Path", change.getPath());
+            out.number("Kind", change.getKind());
+        }));
     }
 
     private Reply export(Call call) {

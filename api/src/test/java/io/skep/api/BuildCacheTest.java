@@ -115,9 +115,8 @@ class BuildCacheTest {
         docker.ok("buildx", "build", context.toString());
         assertThat(docker.ok("system", "df", "--format", "{{.Type}} {{.TotalCount}}"))
                 .contains("Build Cache 3");
-        assertThat(docker.run("buildx", "prune", "-af", "--reserved-space", "1GB")
-                        .err())
-                .contains("a prune that leaves some room taken is not there");
+        assertThat(docker.ok("buildx", "prune", "-af", "--reserved-space", "1GB"))
+                .containsPattern("Total:\\s+0B");
         assertThat(docker.ok("system", "df", "--format", "{{.Type}} {{.TotalCount}}"))
                 .contains("Build Cache 3");
         assertThat(docker.ok("buildx", "prune", "-af")).contains("Total:");

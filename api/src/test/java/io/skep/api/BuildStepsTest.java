@@ -14,6 +14,7 @@ import io.skep.build.SharedSteps;
 import io.skep.build.Step;
 import io.skep.build.dockerfile.Dockerfile;
 import io.skep.engine.Workbench;
+import io.skep.engine.file.MountedRoot;
 import io.skep.engine.record.HostConfig;
 import io.skep.image.oci.Platform;
 import java.io.IOException;
@@ -67,6 +68,32 @@ class BuildStepsTest {
         command.addAll(List.of(arguments));
         command.add(context.toString());
         return docker.ok(command.toArray(String[]::new));
+    }
+
+    @Test
+    void aBuildKeepsWhatItTookFromACacheThatIsPruned() throws Exception {
+        try (Workbench first = served.engine.workbench()) {
+            first.remember(
+                    "step",
+                    first.change(
+                            Workbench.Tree.EMPTY,
+                            files -> Files.writeString(files.path().resolve("file"), "kept")),
+                    "",
+                    "");
+        }
+        try (Workbench second = served.engine.workbench()) {
+            Workbench.Tree tree =
+                    second.recall("step", Workbench.Tree.EMPTY).orElseThrow().tree();
+            served.engine.pruneBuildCache(_ -> true);
+            // To remove an image collects all that nothing keeps.
+            docker.ok(
+                    "rmi",
+                    docker.ok("import", served.folder.resolve("root.tar").toString())
+                            .strip());
+            try (MountedRoot files = second.open(tree)) {
+                assertThat(files.path().resolve("file")).hasContent("kept");
+            }
+        }
     }
 
     @Test

@@ -239,6 +239,20 @@ class DockerBuildTest {
     }
 
     @Test
+    void unpacksForAnOwnerAndLeavesAnIgnoredDockerfileOut() throws Exception {
+        Path here = Files.createDirectories(served.folder.resolve("ignoring"));
+        Files.copy(served.folder.resolve("root.tar"), here.resolve("root.tar"));
+        Files.writeString(here.resolve(".dockerignore"), "Dockerfile\n.dockerignore\n");
+        Files.writeString(here.resolve("Dockerfile"), """
+                FROM bb
+                COPY . /all
+                ADD --chown=5:6 root.tar /own
+                RUN echo has $(busybox ls -A /all) of $(busybox stat -c %u:%g /own/bin/busybox)
+                """);
+        assertThat(docker.ok("build", here.toString())).contains("has root.tar of 5:6");
+    }
+
+    @Test
     void saysWhatFailedAndLeavesNothing() throws Exception {
         DockerCli.Result failed = build("FROM bb\nRUN touch /x && exit 7\n", "-t", "half");
 

@@ -326,11 +326,20 @@ public final class Builder {
             if (from == null || from instanceof Step.Files) {
                 Path folder = step.sources().isEmpty() ? bench.folder() : folder((Step.Files) from);
                 try (Root root = Root.of(folder)) {
-                    return copy(step, on, folder, root);
+                    Sources files = new Sources(folder, root, step.excludes());
+                    return copy(
+                            step,
+                            on,
+                            TreeDigest.of(files, files.find(step), false),
+                            copy -> copy.copy(files, files.find(step), step.unpack()));
                 }
             }
-            try (MountedRoot files = bench.open(other)) {
-                return copy(step, on, files.path(), files.root());
+            try (StageFiles stage = new StageFiles(bench, other, step)) {
+                return copy(
+                        step,
+                        on,
+                        stage.digest(),
+                        copy -> copy.copy(stage.files(), stage.files().find(step), step.unpack()));
             }
         } catch (NoSuchFileException e) {
             throw before(step, "failed to compute cache key: \"" + e.getFile() + "\": not found");
@@ -372,22 +381,25 @@ public final class Builder {
         return new BuildException(failure, step.label().lines());
     }
 
-    private Made copy(Step.Copy step, Tree on, Path folder, Root root) throws IOException, InterruptedException {
+    /** Copies the files that a step names. */
+    @FunctionalInterface
+    private interface Copying {
+        void with(TreeCopy copy) throws IOException;
+    }
+
+    private Made copy(Step.Copy step, Tree on, byte[] contents, Copying named)
+            throws IOException, InterruptedException {
         boolean fromContext = step.from() == null || step.from() instanceof Step.Files;
         List<Part> parts = fetch(step);
-        Sources files = new Sources(folder, root, step.excludes());
-        List<Sources.Source> sources =
-                step.parents() ? files.findWithParents(step.sources()) : files.find(step.sources());
-        String contents =
-                TreeDigest.of(files, sources, !fromContext && step.owner().isEmpty());
         StringBuilder more = new StringBuilder();
         for (Part part : parts) {
-            more.append(TreeDigest.of(part.files(), part.sources(), false)).append(part.unpack());
+            more.append(Digests.name(TreeDigest.of(part.files(), part.sources(), false)))
+                    .append(part.unpack());
         }
         String what = String.join(
                 "\0",
                 "copy",
-                contents + more,
+                Digests.name(contents) + more,
                 step.inlines().toString(),
                 step.target(),
                 step.owner(),
@@ -400,7 +412,7 @@ public final class Builder {
                 what,
                 () -> bench.change(on, target -> {
                     TreeCopy copy = new TreeCopy(step, target, fromContext, clock.instant());
-                    copy.copy(files, sources, step.unpack());
+                    named.with(copy);
                     for (Part part : parts) {
                         copy.copy(part.files(), part.sources(), part.unpack());
                     }
@@ -529,7 +541,7 @@ public final class Builder {
                 Sources files = new Sources(folder, root, List.of());
                 List<Sources.Source> sources = files.find(List.of(mount.source().isEmpty() ? "/" : mount.source()));
                 host.addBinds(sources.getFirst().path() + ":" + mount.target() + (mount.readOnly() ? ":ro" : ""));
-                return mount.target() + '\0' + TreeDigest.of(files, sources, true);
+                return mount.target() + '\0' + Digests.name(TreeDigest.of(files, sources, true));
             }
         }
         return mount.target();

@@ -90,6 +90,7 @@ public final class ClassicBuild {
                     .orElseThrow(() -> new EngineException(
                             EngineException.Kind.INTERNAL,
                             "Cannot locate specified Dockerfile: " + request.dockerfile())));
+            ContextFiles.removeIgnored(folder, request.dockerfile());
         } catch (DockerfileException e) {
             throw EngineException.invalid(e.text());
         } catch (IOException e) {

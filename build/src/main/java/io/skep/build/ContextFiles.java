@@ -1,6 +1,8 @@
 package io.skep.build;
 
 import io.skep.build.dockerfile.Dockerfile;
+import io.skep.build.dockerfile.IgnoreFile;
+import io.skep.build.dockerfile.PathPatterns;
 import io.skep.common.EngineException;
 import io.skep.engine.file.Root;
 import io.skep.linux.LinuxFiles;
@@ -10,11 +12,33 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** Reads the Dockerfile and its like from a folder that a client sent, whose links lead nowhere else. */
 public final class ContextFiles {
     private ContextFiles() {}
+
+    /**
+     * Removes the Dockerfile and the .dockerignore if that names them: clients of the classic door send both anyhow.
+     */
+    static void removeIgnored(Path folder, String dockerfile) throws IOException {
+        PathPatterns ignored;
+        try {
+            ignored = new PathPatterns(
+                    text(folder, ".dockerignore").map(IgnoreFile::patterns).orElse(List.of()));
+        } catch (IllegalArgumentException e) {
+            throw EngineException.invalid(".dockerignore is not understood: " + e.getMessage());
+        }
+        for (String name : List.of(Root.clean(dockerfile), ".dockerignore")) {
+            if (ignored.match(name)) {
+                try (Root root = Root.of(folder);
+                        Root.Place place = root.place(name, false)) {
+                    Files.deleteIfExists(place.path());
+                }
+            }
+        }
+    }
 
     /**
      * Returns the text of a file, if it is there.

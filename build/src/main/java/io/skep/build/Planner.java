@@ -83,16 +83,15 @@ public final class Planner {
     }
 
     /** Plans for the warnings alone: every stage, unless a target is named. */
-    public static Plan checkAll(Dockerfile file, BuildRequest request, BaseImages images, PlanCheck check)
+    public static void checkAll(Dockerfile file, BuildRequest request, BaseImages images, PlanCheck check)
             throws InterruptedException {
         Planner planner = new Planner(file, request, images, "", check);
-        Plan plan = planner.plan();
+        var _ = planner.plan();
         if (request.target().isEmpty()) {
             for (Stage each : file.stages()) {
                 var _ = planner.stage(each.index());
             }
         }
-        return plan;
     }
 
     PlanCheck check() {

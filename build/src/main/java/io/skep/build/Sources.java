@@ -59,6 +59,11 @@ final class Sources {
         this.excludes = new PathPatterns(excludes);
     }
 
+    /** Finds what a step copies. */
+    List<Source> find(Step.Copy step) throws IOException {
+        return step.parents() ? findWithParents(step.sources()) : find(step.sources());
+    }
+
     /**
      * Finds what paths and patterns mean.
      *
@@ -176,7 +181,7 @@ final class Sources {
         try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
             each.forEach(paths::add);
         }
-        paths.sort(Comparator.comparing(path -> String.valueOf(path.getFileName())));
+        paths.sort(Comparator.comparing(Path::toString));
         return paths;
     }
 

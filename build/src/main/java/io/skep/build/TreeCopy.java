@@ -1,6 +1,7 @@
 package io.skep.build;
 
 import io.skep.build.Sources.Source;
+import io.skep.engine.file.ContainerUser;
 import io.skep.engine.file.MountedRoot;
 import io.skep.engine.file.Root;
 import io.skep.engine.file.TreeArchive;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,7 @@ final class TreeCopy {
     private final Instant now;
     private final Map<Inode, Path> linked = new HashMap<>();
     private final Map<Path, Instant> times = new HashMap<>();
+    private @Nullable Path lastParent;
 
     /**
      * Takes a tree.
@@ -82,7 +85,7 @@ final class TreeCopy {
             Files.write(to, inline.content().getBytes(StandardCharsets.UTF_8));
             finish(
                     to,
-                    new Status(MADE_FILE_MODE, 0, 0, 0, java.nio.file.attribute.FileTime.from(now), 0, 0, 1, 0),
+                    new Status(MADE_FILE_MODE, 0, 0, 0, java.nio.file.attribute.FileTime.from(now), 0, 0, 1, 0, 0),
                     false);
         }
         // What came into a folder has changed its time.
@@ -159,7 +162,11 @@ final class TreeCopy {
     private void put(Path file, Status status, Path to, String path) throws IOException {
         Path place = to.resolve(path);
         if (!status.isFolder()) {
-            Files.createDirectories(place.getParent());
+            Path parent = place.getParent();
+            if (!Objects.equals(parent, lastParent)) {
+                Files.createDirectories(parent);
+                lastParent = parent;
+            }
             file(file, status, place);
             return;
         }
@@ -196,7 +203,11 @@ final class TreeCopy {
     }
 
     private static void clear(Path to) throws IOException {
-        if (Files.isDirectory(to, LinkOption.NOFOLLOW_LINKS)) {
+        Status there = Status.find(to);
+        if (there == null) {
+            return;
+        }
+        if (there.isFolder()) {
             throw new IOException("cannot overwrite the folder " + to.getFileName() + " with a file");
         }
         Files.deleteIfExists(to);
@@ -204,7 +215,12 @@ final class TreeCopy {
 
     private void finish(Path path, Status status, boolean isFolder) throws IOException {
         Owner whom = owner == null ? new Owner((int) status.uid(), (int) status.gid()) : owner;
-        own(path, whom, mode == null ? status.mode() & 07777 : mode.of(status.mode(), isFolder));
+        int wanted = mode == null ? status.mode() & 07777 : mode.of(status.mode(), isFolder);
+        // A copy mostly has both already.
+        Status made = Status.of(path, LinkOption.NOFOLLOW_LINKS);
+        if (made.uid() != whom.user() || made.gid() != whom.group() || (made.mode() & 07777) != wanted) {
+            own(path, whom, wanted);
+        }
         LinuxFiles.setModified(path, status.modified().toInstant());
     }
 
@@ -221,7 +237,12 @@ final class TreeCopy {
         Path folder = folder(step.target());
         try (Root root = Root.of(folder);
                 InputStream in = new BufferedInputStream(Compression.unpack(Files.newInputStream(archive)))) {
-            TreeArchive.extract(root, "", in, false);
+            // Without --chown the archive says it.
+            ContainerUser whom = owner == null || step.owner().isEmpty()
+                    ? null
+                    : new ContainerUser(
+                            Integer.toUnsignedLong(owner.user()), Integer.toUnsignedLong(owner.group()), List.of(), "");
+            TreeArchive.extract(root, "", in, false, whom);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.skep.build;
 import io.skep.build.Sources.Source;
 import io.skep.common.Digests;
 import io.skep.engine.file.TreeArchive.Status;
+import io.skep.linux.NativeSha256;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -15,8 +16,14 @@ import java.util.List;
 final class TreeDigest {
     private static final int CHUNK_BYTES = 64 << 10;
 
-    /** Reading a smaller file costs no more than remembering it. */
     private static final int LARGE_BYTES = 256 << 10;
+
+    // Apart, so that many small files drive no large one out; together they take up to 2 MiB.
+    private static final KnownDigests<Version> LARGE = new KnownDigests<>(5000);
+    private static final KnownDigests<Version> SMALL = new KnownDigests<>(10_000);
+
+    /** A file, by what the kernel changes with each write. */
+    private record Version(long fileSystem, long inode, long sizeBytes, long changedNanos) {}
 
     private final MessageDigest digest = Digests.sha256();
     private final byte[] chunk = new byte[CHUNK_BYTES];
@@ -27,14 +34,14 @@ final class TreeDigest {
     }
 
     /** @param withOwners whether it matters whom the files belong to */
-    static String of(Sources files, List<Source> sources, boolean withOwners) throws IOException {
+    static byte[] of(Sources files, List<Source> sources, boolean withOwners) throws IOException {
         TreeDigest all = new TreeDigest(withOwners);
         for (Source source : sources) {
             String name = source.status().isFolder() ? "/" : source.lastName();
             all.add(source.place().isEmpty() ? name : source.place(), source.path(), source.status());
             files.walk(source, (file, path, status) -> all.add(path, file, status));
         }
-        return Digests.name(all.digest.digest());
+        return all.digest.digest();
     }
 
     private void add(String name, Path file, Status status) throws IOException {
@@ -47,17 +54,16 @@ final class TreeDigest {
             text(Files.readSymbolicLink(file).toString());
         } else if (status.isFile()) {
             text(Long.toString(status.sizeBytes()));
-            digest.update(
-                    status.sizeBytes() < LARGE_BYTES
-                            ? contents(file)
-                            : FileDigests.KNOWN.of(file, status, () -> contents(file)));
+            Version version =
+                    new Version(status.fileSystem(), status.inode(), status.sizeBytes(), status.changedNanos());
+            digest.update((status.sizeBytes() < LARGE_BYTES ? SMALL : LARGE).of(version, () -> contents(file)));
         } else {
             text(Long.toString(status.device()));
         }
     }
 
     private byte[] contents(Path file) throws IOException {
-        MessageDigest own = Digests.sha256();
+        MessageDigest own = NativeSha256.find().orElseGet(Digests::sha256);
         try (InputStream in = Files.newInputStream(file)) {
             int length;
             while ((length = in.read(chunk)) > 0) {

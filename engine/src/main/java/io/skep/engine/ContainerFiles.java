@@ -11,12 +11,12 @@ import io.skep.engine.file.TreeArchive.Status;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.FileChange;
 import io.skep.linux.FileNames;
+import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.DirectoryStream;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -266,22 +266,21 @@ public final class ContainerFiles {
         }
         List<FileChange> changes = new ArrayList<>();
         try {
-            collect(upper, lower, Path.of("/"), changes);
+            collect(upper, lower, "", changes);
         } catch (IOException e) {
             throw EngineException.internal("the changes cannot be read: " + e.getMessage(), e);
         }
         return changes;
     }
 
-    private static void collect(Path upper, List<Path> lower, Path at, List<FileChange> changes) throws IOException {
-        Path folder = under(upper, at);
+    private static void collect(Path folder, List<Path> lower, String at, List<FileChange> changes) throws IOException {
         List<Path> names = new ArrayList<>();
         try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
             each.forEach(names::add);
         }
         names.sort(null);
         for (Path file : names) {
-            Path name = at.resolve(file.getFileName());
+            String name = at + "/" + FileNames.text(file.getFileName());
             Status status = Status.of(file, LinkOption.NOFOLLOW_LINKS);
             boolean wasThere = isThere(lower, name);
             boolean whiteout = status.kind() == 0020000 && status.device() == 0;
@@ -289,28 +288,24 @@ public final class ContainerFiles {
                 continue;
             }
             changes.add(FileChange.newBuilder()
-                    .setPath(FileNames.text(name))
+                    .setPath(name)
                     .setKind(whiteout ? DELETED : wasThere ? CHANGED : ADDED)
                     .build());
             if (status.isFolder()) {
                 // All that is in a new folder is new.
-                collect(upper, wasThere ? lower : List.of(), name, changes);
+                collect(file, wasThere ? lower : List.of(), name, changes);
             }
         }
     }
 
-    private static Path under(Path layer, Path at) {
-        return layer.resolve(Path.of("/").relativize(at));
-    }
-
-    private static boolean isThere(List<Path> lower, Path name) throws IOException {
+    private static boolean isThere(List<Path> lower, String name) throws IOException {
         for (Path layer : lower) {
             try {
-                Status status = Status.of(under(layer, name), LinkOption.NOFOLLOW_LINKS);
-                return status.kind() != 0020000 || status.device() != 0;
-            } catch (NoSuchFileException e) {
-                // Maybe in the next layer.
-            } catch (FileSystemException e) {
+                Status status = Status.find(layer.resolve(FileNames.path(name.substring(1))));
+                if (status != null) {
+                    return status.kind() != 0020000 || status.device() != 0;
+                }
+            } catch (LinuxException e) {
                 return false;
             }
         }

@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -45,6 +46,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -98,6 +100,7 @@ public final class Engine implements AutoCloseable {
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("engine-timer").factory());
     private final CacheFolders cacheFolders;
+    private final AtomicReference<LayerCache> layerCache = new AtomicReference<>();
     private volatile @Nullable Connections connections;
     private volatile Runtimes runtimes;
     private volatile ImagePeers peers = ImagePeers.NONE;
@@ -322,6 +325,7 @@ public final class Engine implements AutoCloseable {
                     now.containers(),
                     now.store(),
                     now.images(),
+                    layerCache(),
                     cacheFolders,
                     buildFolder(),
                     buildMounts());
@@ -353,7 +357,8 @@ public final class Engine implements AutoCloseable {
 
     private LayerCache layerCache() {
         ContainerParts parts = started().parts();
-        return new LayerCache(parts.containerd(), parts.layers());
+        layerCache.compareAndSet(null, new LayerCache(parts.containerd(), parts.layers()));
+        return Objects.requireNonNull(layerCache.get());
     }
 
     private Path buildFolder() {

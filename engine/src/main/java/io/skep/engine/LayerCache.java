@@ -17,6 +17,7 @@ import io.skep.engine.Workbench.Remembered;
 import io.skep.engine.Workbench.Tree;
 import io.skep.image.oci.ContentDescriptor;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +39,12 @@ final class LayerCache {
     private final Containerd containerd;
     private final Layers layers;
 
+    /**
+     * The entries that each running build stands on. Its lease takes one over only if that goes, which saves two writes
+     * to disk for each step.
+     */
+    private final Map<Lease, Map<String, Tree>> borrowed = new HashMap<>();
+
     LayerCache(Containerd containerd, Layers layers) {
         this.containerd = containerd;
         this.layers = layers;
@@ -51,9 +58,9 @@ final class LayerCache {
      * Returns the files after a step, if they are still there.
      *
      * @param on the files before it
-     * @param lease keeps them from now on
+     * @param lease keeps them until {@link #release}
      */
-    Optional<Remembered> recall(String key, Tree on, Lease lease) {
+    synchronized Optional<Remembered> recall(String key, Tree on, Lease lease) {
         List<io.skep.containerd.leases.Lease> found = containerd
                 .leases()
                 .list(ListRequest.newBuilder()
@@ -69,15 +76,14 @@ final class LayerCache {
                 labels.getOrDefault(LABEL + "digest", ""),
                 Long.parseLong(labels.getOrDefault(LABEL + "size", "0")));
         Tree tree = on.with(layer, labels.getOrDefault(LABEL + "diff", ""));
-        lease.keep(layer.digest());
-        lease.keepSnapshot(layers.snapshotter(), tree.chainId());
+        borrowed.computeIfAbsent(lease, _ -> new HashMap<>()).put(id(key), tree);
         return new Contents(containerd).has(layer.digest()) && layers.has(tree.chainId())
                 ? Optional.of(new Remembered(tree, labels.getOrDefault(LABEL + "created", "")))
                 : Optional.empty();
     }
 
     /** Keeps the topmost layer of a tree as what a step made. */
-    void remember(String key, Tree tree, String created, String description) {
+    synchronized void remember(String key, Tree tree, String created, String description) {
         ContentDescriptor layer = tree.layers().getLast();
         CreateRequest request = CreateRequest.newBuilder()
                 .setId(id(key))
@@ -113,7 +119,19 @@ final class LayerCache {
                         .build());
     }
 
-    private void forget(String id) {
+    /** Says that a build needs nothing any more. */
+    synchronized void release(Lease lease) {
+        borrowed.remove(lease);
+    }
+
+    private synchronized void forget(String id) {
+        borrowed.forEach((lease, trees) -> {
+            Tree tree = trees.get(id);
+            if (tree != null) {
+                lease.keep(tree.layers().getLast().digest());
+                lease.keepSnapshot(layers.snapshotter(), tree.chainId());
+            }
+        });
         var _ = Containerd.found(() ->
                 containerd.leases().delete(DeleteRequest.newBuilder().setId(id).build()));
     }

@@ -3,10 +3,12 @@ package io.skep.engine;
 import io.skep.common.EngineException;
 import io.skep.common.MediaTypes;
 import io.skep.common.OutputStreamKind;
+import io.skep.containerd.Contents;
 import io.skep.containerd.Layers;
 import io.skep.containerd.Lease;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.file.MountedRoot;
+import io.skep.engine.file.PackedLayer;
 import io.skep.engine.file.Root;
 import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.Config;
@@ -67,6 +69,7 @@ public final class Workbench implements AutoCloseable {
     private final Path folder;
     private final Lease lease;
     private final Set<String> freshFolders = ConcurrentHashMap.newKeySet();
+    private final Map<String, Tree> bases = new ConcurrentHashMap<>();
     private volatile boolean remembers;
     private volatile @Nullable Instant latest;
 
@@ -81,6 +84,7 @@ public final class Workbench implements AutoCloseable {
             Containers containers,
             ImageStore store,
             Images images,
+            LayerCache cache,
             CacheFolders cacheFolders,
             Path folder,
             Path mounts)
@@ -89,7 +93,7 @@ public final class Workbench implements AutoCloseable {
         this.parts = parts;
         this.containers = containers;
         this.images = images;
-        this.cache = new LayerCache(parts.containerd(), parts.layers());
+        this.cache = cache;
         this.mounts = mounts;
         this.folder = Files.createDirectories(folder.resolve(UUID.randomUUID().toString()));
         this.lease = store.lease(purpose(this.folder));
@@ -184,11 +188,13 @@ public final class Workbench implements AutoCloseable {
 
     /** Returns the files of an image that is here. */
     public Tree tree(Images.Parts image) {
-        lease.keep(image.manifestDigest());
-        if (!image.diffIds().isEmpty()) {
-            lease.keepSnapshot(parts.layers().snapshotter(), Layers.chainId(image.diffIds()));
-        }
-        return new Tree(image.layers(), image.diffIds());
+        return bases.computeIfAbsent(image.manifestDigest(), manifest -> {
+            lease.keep(manifest);
+            if (!image.diffIds().isEmpty()) {
+                lease.keepSnapshot(parts.layers().snapshotter(), Layers.chainId(image.diffIds()));
+            }
+            return new Tree(image.layers(), image.diffIds());
+        });
     }
 
     /** Keeps files that another build has made, also when that one ends. */
@@ -312,7 +318,7 @@ public final class Workbench implements AutoCloseable {
                 change.make(files);
             }
             limitTimes(key);
-            Layers.Change made = layers.change(key, lease.interceptor());
+            Layers.Change made = pack(key);
             Tree changed = on.with(descriptor(made), made.diffId());
             layers.commit(key, changed.chainId(), lease.interceptor());
             committed = true;
@@ -321,6 +327,35 @@ public final class Workbench implements AutoCloseable {
             if (!committed) {
                 layers.remove(key);
             }
+        }
+    }
+
+    /** Stores what was written to a snapshot as a layer. */
+    private Layers.Change pack(String key) throws IOException, InterruptedException {
+        Optional<Path> upper = new WrittenFiles(parts.layers().mounts(key)).asLayer();
+        if (upper.isEmpty()) {
+            return parts.layers().change(key, lease.interceptor());
+        }
+        Path file = folder.resolve("layer-" + key);
+        try {
+            PackedLayer layer = PackedLayer.of(upper.get(), file);
+            long sizeBytes = Files.size(file);
+            // One that is there already is not written, and so would not be the lease's.
+            lease.keep(layer.digest());
+            try (InputStream in = Files.newInputStream(file)) {
+                new Contents(parts.containerd())
+                        .write(
+                                key,
+                                layer.digest(),
+                                0,
+                                sizeBytes,
+                                in,
+                                Map.of("containerd.io/uncompressed", layer.diffId()),
+                                lease.interceptor());
+            }
+            return new Layers.Change(layer.digest(), sizeBytes, layer.diffId());
+        } finally {
+            Files.deleteIfExists(file);
         }
     }
 
@@ -465,12 +500,12 @@ public final class Workbench implements AutoCloseable {
      *
      * @param places that were made to mount something over, and are taken away again if they are empty
      */
-    private Tree layer(Tree on, String containerId, List<String> places) throws IOException {
+    private Tree layer(Tree on, String containerId, List<String> places) throws IOException, InterruptedException {
         if (!places.isEmpty()) {
             new WrittenFiles(parts.layers().mounts(containerId)).removeEmpty(places);
         }
         limitTimes(containerId);
-        Layers.Change made = parts.layers().change(containerId, lease.interceptor());
+        Layers.Change made = pack(containerId);
         Tree changed = on.with(descriptor(made), made.diffId());
         parts.layers()
                 .unpack(
@@ -574,12 +609,14 @@ public final class Workbench implements AutoCloseable {
         // A build that was given up must be cleared away as well, and its thread would be stopped at each step of that.
         boolean interrupted = Thread.interrupted();
         try {
+            cache.release(lease);
+            // First, as on a full disk containerd needs the room to end the lease.
+            delete();
             if (remembers) {
                 cache.shrink(cacheFolders.bytesLeft());
             }
             lease.end(false);
         } finally {
-            delete();
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
@@ -590,7 +627,7 @@ public final class Workbench implements AutoCloseable {
         try {
             AtomicFiles.deleteTree(folder);
         } catch (IOException e) {
-            throw EngineException.internal("the files of a build are left in " + folder + ": " + e.getMessage(), e);
+            LOG.warn("the files of a build are left in {} until the next start: {}", folder, e.getMessage());
         }
     }
 }

@@ -15,6 +15,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,15 +26,35 @@ final class WrittenFiles {
     private static final String UPPER = "upperdir=";
 
     private final Path folder;
+    private final Mount mount;
 
     /** @param mounts by which the file system was made */
     WrittenFiles(List<Mount> mounts) {
-        Mount mount = mounts.getFirst();
+        mount = mounts.getFirst();
         folder = Path.of(mount.getOptionsList().stream()
                 .filter(option -> option.startsWith(UPPER))
                 .map(option -> option.substring(UPPER.length()))
                 .findFirst()
                 .orElseGet(mount::getSource));
+    }
+
+    /**
+     * Returns the folder if it says all that has changed, and no more. It does not without an overlay, nor where the
+     * kernel notes renamed folders or new owners by pointing below.
+     */
+    Optional<Path> asLayer() {
+        boolean plain = mount.getType().equals("overlay")
+                && mount.getOptionsList().stream().allMatch(each -> each.matches("(upper|lower|work)dir=.*|index=off"));
+        return plain && isOff("redirect_dir") && isOff("metacopy") ? Optional.of(folder) : Optional.empty();
+    }
+
+    private static boolean isOff(String feature) {
+        try {
+            return Files.readString(Path.of("/sys/module/overlay/parameters", feature))
+                    .startsWith("N");
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** Removes files and folders that are empty; what is not there is passed over. */

@@ -380,10 +380,10 @@ public final class Images {
      * @param platform such as linux/arm64, or empty for that of this host
      */
     public Parts parts(String name, String platform) {
-        Found found = store.find(name);
+        Found found = store.named(name).orElseGet(() -> store.find(name));
         Variant variant = ImageStore.forPlatform(found, name, platform);
         // Unpacks it, if that was not done.
-        var _ = store.require(variant.id(), "");
+        var _ = store.require(name, platform);
         try {
             return new Parts(
                     variant.id(),
@@ -413,7 +413,13 @@ public final class Images {
                 names.stream().map(name -> reference(name).orLatest()).toList();
         try {
             String id = archives.keep(document, layers, references.stream().findFirst(), lease);
-            Found found = store.find(id);
+            if (references.isEmpty()) {
+                return id;
+            }
+            // By its id all images would be read.
+            Found found = store.named(references.getFirst().canonical())
+                    .filter(each -> each.variant().id().equals(id))
+                    .orElseGet(() -> store.find(id));
             references.stream().skip(1).forEach(each -> store.name(each.canonical(), found.target()));
             references.forEach(each -> tell("tag", found, each.familiar()));
             return id;

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param mode kind and permission bits
  * @param fileSystem number of the device that the file is on
  * @param device number of the device that the file stands for
+ * @param changedNanos when anything of it was changed last, which nobody can set
  */
 public record FileStatus(
         int mode,
@@ -22,7 +23,8 @@ public record FileStatus(
         long sizeBytes,
         Instant modified,
         long fileSystem,
-        long device) {
+        long device,
+        long changedNanos) {
     private static final int BYTES = 256;
     private static final int BASIC_STATS = 0x7ff;
     private static final int AT_FDCWD = -100;
@@ -76,7 +78,8 @@ public record FileStatus(
                     status.get(ValueLayout.JAVA_LONG, 40),
                     Instant.ofEpochSecond(status.get(ValueLayout.JAVA_LONG, 112), number(status, 120)),
                     LinuxFiles.device(number(status, 136), number(status, 140)),
-                    LinuxFiles.device(number(status, 128), number(status, 132)));
+                    LinuxFiles.device(number(status, 128), number(status, 132)),
+                    status.get(ValueLayout.JAVA_LONG, 96) * 1_000_000_000 + number(status, 104));
         }
     }
 

@@ -5,6 +5,7 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
@@ -12,6 +13,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.local.LocalAddress;
 import io.netty.channel.local.LocalChannel;
 import io.netty.channel.local.LocalServerChannel;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -24,6 +26,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 final class Bridge extends ChannelInboundHandlerAdapter {
     /** As nothing is read that is empty, it can stand for the end. */
     private static final int END_LENGTH = 0;
+
+    private static final int TOGETHER_BYTES = 64 << 10;
 
     private final ByteStream stream;
     private final BlockingQueue<byte[]> pieces = new LinkedBlockingQueue<>();
@@ -79,8 +83,14 @@ final class Bridge extends ChannelInboundHandlerAdapter {
         try {
             channel.read();
             byte[] bytes;
+            int unawaitedBytes = 0;
             while ((bytes = stream.read()) != null && channel.isActive()) {
-                channel.writeAndFlush(Unpooled.wrappedBuffer(bytes)).await();
+                ChannelFuture written = channel.writeAndFlush(Unpooled.wrappedBuffer(bytes));
+                unawaitedBytes += bytes.length;
+                if (unawaitedBytes >= TOGETHER_BYTES) {
+                    written.await();
+                    unawaitedBytes = 0;
+                }
             }
         } finally {
             channel.close().await();
@@ -90,8 +100,19 @@ final class Bridge extends ChannelInboundHandlerAdapter {
 
     private void write(Channel channel) {
         try {
-            for (byte[] piece = pieces.take(); piece.length != END_LENGTH; piece = pieces.take()) {
-                stream.write(piece);
+            boolean ended = false;
+            while (!ended) {
+                // gRPC writes each frame in several small pieces.
+                ByteArrayOutputStream together = new ByteArrayOutputStream();
+                for (byte[] piece = pieces.take();
+                        piece != null;
+                        piece = together.size() < TOGETHER_BYTES ? pieces.poll() : null) {
+                    together.writeBytes(piece);
+                    ended |= piece.length == END_LENGTH;
+                }
+                if (together.size() > 0) {
+                    stream.write(together.toByteArray());
+                }
                 channel.read();
             }
         } catch (IOException e) {

@@ -3,7 +3,6 @@ package io.skep.build.kit;
 import com.google.protobuf.ByteString;
 import io.skep.build.BaseImages;
 import io.skep.build.BuildException;
-import io.skep.build.Plan;
 import io.skep.build.PlanCheck;
 import io.skep.build.Planner;
 import io.skep.build.dockerfile.Check;
@@ -18,7 +17,6 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** What {@code docker build --check} is answered: warnings with their places in the Dockerfile, nothing is built. */
@@ -32,13 +30,8 @@ final class CheckResult {
         return Map.of("ranges", Failures.ranges(lines));
     }
 
-    /**
-     * Checks a Dockerfile; returns the parts that clients read, by their names.
-     *
-     * @param planned hears the plan, if there is one
-     */
-    static Map<String, ByteString> of(
-            String text, KitOptions options, BaseImages bases, List<String> ignored, Consumer<Plan> planned)
+    /** Checks a Dockerfile; returns the parts that clients read, by their names. */
+    static Map<String, ByteString> of(String text, KitOptions options, BaseImages bases, List<String> ignored)
             throws InterruptedException {
         Warnings warnings = new Warnings("");
         BuildException failure = null;
@@ -46,8 +39,8 @@ final class CheckResult {
             Dockerfile file = Dockerfile.parse(text);
             warnings = new Warnings(options.checkSettings(file));
             Check.text(file, warnings);
-            planned.accept(Planner.checkAll(
-                    file, options.request(options.platforms().getFirst()), bases, new PlanCheck(warnings, ignored)));
+            Planner.checkAll(
+                    file, options.request(options.platforms().getFirst()), bases, new PlanCheck(warnings, ignored));
         } catch (DockerfileException e) {
             failure = new BuildException(e.text(), e.lines());
         } catch (BuildException e) {

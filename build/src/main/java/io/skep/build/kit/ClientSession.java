@@ -102,10 +102,7 @@ final class ClientSession implements AutoCloseable {
                 headers.put(key(name + "-encoded"), "1");
             }
         });
-        Channel named = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
-        BlockingClientCall<Packet, Packet> call =
-                ClientCalls.blockingBidiStreamingCall(named, FileSyncGrpc.getDiffCopyMethod(), CallOptions.DEFAULT);
-        try {
+        try (PacketCall call = new PacketCall(channel, headers)) {
             return new FileReceiver(call, folder).receive();
         } catch (StatusException e) {
             throw new IOException(
@@ -113,8 +110,6 @@ final class ClientSession implements AutoCloseable {
                             ? "the client gives no files: " + e.getStatus().getCode()
                             : e.getStatus().getDescription(),
                     e);
-        } finally {
-            call.cancel("the transfer is over", null);
         }
     }
 

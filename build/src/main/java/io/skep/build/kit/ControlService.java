@@ -15,6 +15,7 @@ import io.skep.buildkit.control.InfoResponse;
 import io.skep.buildkit.control.ListWorkersRequest;
 import io.skep.buildkit.control.ListWorkersResponse;
 import io.skep.buildkit.control.PruneRequest;
+import io.skep.buildkit.control.SessionBytes;
 import io.skep.buildkit.control.SolveRequest;
 import io.skep.buildkit.control.SolveResponse;
 import io.skep.buildkit.control.StatusRequest;
@@ -175,6 +176,11 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         } catch (StatusRuntimeException e) {
             client.onError(e);
         }
+    }
+
+    @Override
+    public StreamObserver<SessionBytes> session(StreamObserver<SessionBytes> client) {
+        return new SharedSession(client);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.skep.build.kit;
 
 import io.grpc.StatusException;
-import io.grpc.stub.BlockingClientCall;
 import io.skep.buildkit.filesync.Packet;
 import io.skep.buildkit.filesync.Stat;
 import io.skep.engine.file.TreeArchive;
@@ -35,7 +34,7 @@ import java.util.Set;
  * <p>The client is not trusted: names that lead out of the folder, or over a link, are refused.
  */
 final class FileReceiver {
-    private static final int ASKED_MAX = 32;
+    private static final int ASKED_MAX = 256;
     private static final int FILES_MAX = 5_000_000;
     private static final long SECOND_NANOS = 1_000_000_000;
     private static final int SPECIAL =
@@ -43,7 +42,7 @@ final class FileReceiver {
 
     private record Wanted(int id, Path path, Stat stat) {}
 
-    private final BlockingClientCall<Packet, Packet> call;
+    private final PacketCall call;
     private final Path folder;
     private final List<Wanted> wanted = new ArrayList<>();
     private final Map<Path, Stat> folders = new HashMap<>();
@@ -51,7 +50,7 @@ final class FileReceiver {
     private final Set<Path> listed = new HashSet<>();
     private long bytes;
 
-    FileReceiver(BlockingClientCall<Packet, Packet> call, Path folder) {
+    FileReceiver(PacketCall call, Path folder) {
         this.call = call;
         this.folder = folder;
     }
@@ -59,9 +58,16 @@ final class FileReceiver {
     /** Brings all files and returns how many bytes came. */
     long receive() throws IOException, StatusException, InterruptedException {
         Files.createDirectories(folder);
-        list();
-        deleteOthers(folder);
-        fetch();
+        try {
+            list();
+            deleteOthers(folder);
+            fetch();
+        } catch (IOException e) {
+            // Half a copy must not keep a disk full.
+            listed.clear();
+            deleteOthers(folder);
+            throw e;
+        }
         for (Map.Entry<Path, Path> each : links.entrySet()) {
             Files.createLink(each.getKey(), each.getValue());
         }
@@ -111,10 +117,13 @@ final class FileReceiver {
             folders.put(path, stat);
             return;
         }
-        if (isHere(path, stat)) {
-            return;
+        TreeArchive.Status here = TreeArchive.Status.find(path);
+        if (here != null) {
+            if (isSame(here, stat)) {
+                return;
+            }
+            AtomicFiles.deleteTree(path);
         }
-        AtomicFiles.deleteTree(path);
         if ((stat.getMode() & GoMode.LINK) != 0) {
             Files.createSymbolicLink(path, FileNames.path(stat.getLinkname()));
             LinuxFiles.setModified(path, modified(stat));
@@ -131,7 +140,7 @@ final class FileReceiver {
         if (name.isEmpty()
                 || relative.isAbsolute()
                 || !relative.normalize().equals(relative)
-                || name.startsWith("..")) {
+                || relative.startsWith("..")) {
             throw new IOException("the client names a file that cannot be: " + name);
         }
         Path path = folder.resolve(relative);
@@ -143,14 +152,12 @@ final class FileReceiver {
     }
 
     /** Whether a file is the client's. */
-    private static boolean isHere(Path path, Stat stat) throws IOException {
+    private static boolean isSame(TreeArchive.Status here, Stat stat) {
         boolean isPlain = (stat.getMode() & (SPECIAL | GoMode.LINK)) == 0
                 && stat.getLinkname().isEmpty();
-        if (!isPlain || stat.getModified() % SECOND_NANOS == 0 || !Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
-            return false;
-        }
-        TreeArchive.Status here = TreeArchive.Status.of(path, LinkOption.NOFOLLOW_LINKS);
-        return here.isFile()
+        return isPlain
+                && stat.getModified() % SECOND_NANOS != 0
+                && here.isFile()
                 && here.links() == 1
                 && here.sizeBytes() == stat.getSize()
                 && (here.mode() & 07777) == GoMode.permissions(stat.getMode())
@@ -175,10 +182,12 @@ final class FileReceiver {
         int next = 0;
         try {
             while (next < wanted.size() || !asked.isEmpty()) {
-                while (next < wanted.size() && asked.size() < ASKED_MAX) {
+                // Many at once, so that they travel together.
+                boolean asks = asked.size() <= ASKED_MAX / 2;
+                while (asks && next < wanted.size() && asked.size() < ASKED_MAX) {
                     Wanted file = wanted.get(next++);
                     asked.put(file.id(), file);
-                    open.put(file.id(), Files.newOutputStream(file.path(), StandardOpenOption.CREATE_NEW));
+
                     call.write(Packet.newBuilder()
                             .setType(Packet.Type.REQ)
                             .setId(file.id())
@@ -187,8 +196,12 @@ final class FileReceiver {
                 Packet packet = next();
                 Wanted file = asked.get(packet.getId());
                 OutputStream out = open.get(packet.getId());
-                if (packet.getType() != Packet.Type.DATA || file == null || out == null) {
+                if (packet.getType() != Packet.Type.DATA || file == null) {
                     throw new IOException("the client sends what nobody asked for");
+                }
+                if (out == null) {
+                    out = Files.newOutputStream(file.path(), StandardOpenOption.CREATE_NEW);
+                    open.put(file.id(), out);
                 }
                 if (!packet.getData().isEmpty()) {
                     packet.getData().writeTo(out);

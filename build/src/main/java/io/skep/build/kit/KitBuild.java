@@ -132,12 +132,7 @@ final class KitBuild implements Exports.Build {
                     ? linked.find(name.substring(Planner.LINKED.length()), platform, begun)
                     : load(found, name, platform);
             if (options.isCheck()) {
-                return CheckResult.of(
-                        dockerfileText,
-                        options,
-                        bases,
-                        given.ignored(),
-                        plan -> parts = List.of(new Part("", plan, List.of())));
+                return CheckResult.of(dockerfileText, options, bases, given.ignored());
             }
             planAll(bases, given.ignored());
             return Map.of();
@@ -277,11 +272,7 @@ final class KitBuild implements Exports.Build {
 
     /** Does the steps ahead of time for another build, whose bench keeps the files. */
     synchronized Builder.Built lend(String platform, Workbench other) {
-        if (options.isCheck()) {
-            // The configuration is all that a check needs.
-            Plan plan = parts.isEmpty() ? null : parts.getFirst().plan();
-            return new Builder.Built(plan == null ? Map.of() : plan.document(), Workbench.Tree.EMPTY, List.of());
-        }
+
         for (int i = 0; i < parts.size(); i++) {
             String own = parts.get(i).platform();
             if (parts.size() == 1
@@ -382,12 +373,14 @@ final class KitBuild implements Exports.Build {
             // As on a full disk; the client must hear of the end all the same.
             LOG.warn("something of a build is left until the next start: {}", e.getMessage());
         }
-        feed.end();
+
         if (failure == null) {
             result.complete(answer);
         } else {
             result.completeExceptionally(failure);
         }
+        // Last, so that whoever followed the build finds it in the history.
+        feed.end();
     }
 
     /** Gives the build up; returns at once. */

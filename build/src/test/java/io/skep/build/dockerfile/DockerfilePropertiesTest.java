@@ -70,6 +70,7 @@ final class DockerfilePropertiesTest {
         try {
             Dockerfile file = Dockerfile.parse(text);
             assertThat(file.stages()).isNotEmpty();
+            Check.text(file, new Warnings("experimental=all"));
             for (Stage.Entry entry : file.stages().getFirst().entries()) {
                 assertThat(entry.lines().first()).isBetween(1, entry.lines().last());
             }

@@ -190,8 +190,13 @@ final class PaxInput extends FilterInputStream {
     }
 
     private static void setSize(byte[] header, int size) {
-        put(header, SIZE_AT, "%011o\0".formatted(size));
-        put(header, CHECKSUM_AT, "%06o\0 ".formatted(checksum(header)));
+        put(header, SIZE_AT, octal(size, 11) + "\0");
+        put(header, CHECKSUM_AT, octal(checksum(header), 6) + "\0 ");
+    }
+
+    private static String octal(int number, int digits) {
+        String text = Integer.toOctalString(number);
+        return "0".repeat(digits - text.length()) + text;
     }
 
     private static void put(byte[] header, int at, String text) {

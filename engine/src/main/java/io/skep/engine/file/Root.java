@@ -116,6 +116,9 @@ public final class Root implements AutoCloseable {
         if (path.indexOf('\0') >= 0) {
             throw EngineException.invalid("a path cannot hold the character NUL");
         }
+        if (isClean(path)) {
+            return path;
+        }
         Deque<String> clean = new ArrayDeque<>();
         for (String part : path.split("/", -1)) {
             if (part.equals("..")) {
@@ -125,6 +128,19 @@ public final class Root implements AutoCloseable {
             }
         }
         return String.join("/", clean);
+    }
+
+    /** Whether no part is empty or begins with a dot, as with most paths. */
+    private static boolean isClean(String path) {
+        char before = '/';
+        for (int i = 0; i < path.length(); i++) {
+            char each = path.charAt(i);
+            if (before == '/' && (each == '/' || each == '.')) {
+                return false;
+            }
+            before = each;
+        }
+        return before != '/';
     }
 
     @Override

@@ -8,14 +8,12 @@ import io.skep.linux.FileStatus;
 import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxFiles;
 import io.skep.linux.LinuxPipes;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -28,8 +26,6 @@ import java.nio.file.Path;
 import java.nio.file.SecureDirectoryStream;
 import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileTime;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -38,7 +34,6 @@ import java.util.Map;
 import java.util.function.LongPredicate;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
-import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.apache.commons.compress.archivers.tar.TarConstants;
 import org.apache.commons.compress.archivers.tar.TarUtils;
 import org.jspecify.annotations.Nullable;
@@ -58,8 +53,10 @@ public final class TreeArchive {
     private static final int CHUNK_BYTES = 64 << 10;
     private static final int DEPTH_MAX = 1024;
     private static final String CAPABILITY = "security.capability";
-    private static final String CAPABILITY_HEADER = "SCHILY.xattr." + CAPABILITY;
+    static final String CAPABILITY_HEADER = "SCHILY.xattr." + CAPABILITY;
 
+    private static final String WHITEOUT = ".wh.";
+    private static final byte[] YES = {'y'};
     private static final byte[] NOTHING = {};
 
     private static final int KIND_MASK = 0170000;
@@ -78,6 +75,7 @@ public final class TreeArchive {
      *
      * @param mode kind and permission bits
      * @param device number of the device that the file stands for
+     * @param changedNanos when anything of it was changed last, which nobody can set
      */
     public record Status(
             int mode,
@@ -88,13 +86,21 @@ public final class TreeArchive {
             long inode,
             long fileSystem,
             int links,
-            long device) {
+            long device,
+            long changedNanos) {
         public static Status of(Path path, LinkOption... options) throws IOException {
             try {
                 return of(FileStatus.of(FileNames.text(path), options.length == 0));
             } catch (LinuxException e) {
                 throw translate(e, path);
             }
+        }
+
+        /** Returns what is at a path, or null; that costs less than a failure does. */
+        public static @Nullable Status find(Path path) throws IOException {
+            // With an absolute path the folder does not count.
+            FileStatus found = FileStatus.find(-1, FileNames.text(path.toAbsolutePath()));
+            return found == null ? null : of(found);
         }
 
         static Status of(FileStatus found) {
@@ -107,7 +113,8 @@ public final class TreeArchive {
                     found.inode(),
                     found.fileSystem(),
                     found.links(),
-                    found.device());
+                    found.device(),
+                    found.changedNanos());
         }
 
         private static IOException translate(LinuxException e, Path path) {
@@ -149,7 +156,8 @@ public final class TreeArchive {
 
     /** Writes what is at a place, with all that is in it. */
     private static final class Writer {
-        private final TarArchiveOutputStream tar;
+        private final TarOutput tar;
+        private final boolean isLayer;
         private final Map<Inode, String> linked = new HashMap<>();
 
         private final LongPredicate enters;
@@ -157,8 +165,9 @@ public final class TreeArchive {
         private final byte[] bytes = new byte[CHUNK_BYTES];
 
         /** @param chunk room for what is read at a time */
-        Writer(TarArchiveOutputStream tar, LongPredicate enters, MemorySegment chunk) {
+        Writer(TarOutput tar, boolean isLayer, LongPredicate enters, MemorySegment chunk) {
             this.tar = tar;
+            this.isLayer = isLayer;
             this.enters = enters;
             this.chunk = chunk;
         }
@@ -177,17 +186,14 @@ public final class TreeArchive {
                     String target = FileNames.text(Files.readSymbolicLink(new Place(folder, name).path()));
                     put(status, entryName, TarConstants.LF_SYMLINK, target);
                 }
-                case CHARACTER_DEVICE, BLOCK_DEVICE -> {
-                    TarArchiveEntry entry = begin(
-                            status,
-                            entryName,
-                            status.kind() == BLOCK_DEVICE ? TarConstants.LF_BLK : TarConstants.LF_CHR,
-                            "",
-                            NOTHING);
-                    entry.setDevMajor((int) status.major());
-                    entry.setDevMinor((int) status.minor());
-                    tar.putArchiveEntry(entry);
-                    tar.closeArchiveEntry();
+                case BLOCK_DEVICE -> put(status, entryName, TarConstants.LF_BLK, "");
+                case CHARACTER_DEVICE -> {
+                    if (isLayer && status.device() == 0) {
+                        String parent = entryName.substring(0, entryName.length() - name.length());
+                        put(status, parent + WHITEOUT + name, TarConstants.LF_NORMAL, "");
+                    } else {
+                        put(status, entryName, TarConstants.LF_CHR, "");
+                    }
                 }
                 case FIFO -> put(status, entryName, TarConstants.LF_FIFO, "");
                 // A socket is nothing without who listens; archives have no kind for it.
@@ -197,66 +203,7 @@ public final class TreeArchive {
         }
 
         private void put(Status status, String name, byte kind, String target) throws IOException {
-            tar.putArchiveEntry(begin(status, name, kind, target, NOTHING));
-            tar.closeArchiveEntry();
-        }
-
-        /**
-         * Makes an entry, and writes before it what has no room in one or is no number: names beyond ASCII, and parts
-         * of seconds.
-         */
-        private TarArchiveEntry begin(Status status, String name, byte kind, String target, byte[] capability)
-                throws IOException {
-            ByteArrayOutputStream more = new ByteArrayOutputStream();
-            byte[] nameBytes = FileNames.bytes(name);
-            byte[] targetBytes = FileNames.bytes(target);
-            extend(more, "path", hasRoom(nameBytes) ? NOTHING : nameBytes);
-            extend(more, "linkpath", hasRoom(targetBytes) ? NOTHING : targetBytes);
-            extend(more, CAPABILITY_HEADER, capability);
-            Instant modified = status.modified().toInstant();
-            if (modified.getNano() > 0) {
-                BigDecimal seconds = BigDecimal.valueOf(modified.getEpochSecond())
-                        .add(BigDecimal.valueOf(modified.getNano(), 9))
-                        .stripTrailingZeros();
-                extend(more, "mtime", seconds.toPlainString().getBytes(StandardCharsets.US_ASCII));
-            }
-            if (more.size() > 0) {
-                TarArchiveEntry extended =
-                        new TarArchiveEntry("PaxHeaders/entry", TarConstants.LF_PAX_EXTENDED_HEADER_LC);
-                extended.setLastModifiedTime(FileTime.fromMillis(0));
-                extended.setSize(more.size());
-                tar.putArchiveEntry(extended);
-                more.writeTo(tar);
-                tar.closeArchiveEntry();
-            }
-            TarArchiveEntry entry = new TarArchiveEntry(new String(nameBytes, StandardCharsets.ISO_8859_1), kind);
-            entry.setLinkName(new String(targetBytes, StandardCharsets.ISO_8859_1));
-            entry.setMode(status.mode() & 07777);
-            // Who unpacks goes by names before numbers, and knows others.
-            entry.setNames("", "");
-            entry.setUserId(status.uid());
-            entry.setGroupId(status.gid());
-            entry.setLastModifiedTime(FileTime.from(modified.truncatedTo(ChronoUnit.SECONDS)));
-            return entry;
-        }
-
-        private static void extend(ByteArrayOutputStream more, String key, byte[] value) {
-            if (value.length > 0) {
-                ByteArrayOutputStream record = new ByteArrayOutputStream();
-                record.writeBytes((key + "=").getBytes(StandardCharsets.US_ASCII));
-                record.writeBytes(value);
-                record.write('\n');
-                more.writeBytes(PaxInput.record(record.toByteArray()));
-            }
-        }
-
-        private static boolean hasRoom(byte[] name) {
-            for (byte each : name) {
-                if (each < 0) {
-                    return false;
-                }
-            }
-            return name.length < TarConstants.NAMELEN;
+            tar.begin(status, name, kind, target, NOTHING);
         }
 
         private void folder(Status status, int folder, String name, String entryName, int depth) throws IOException {
@@ -265,6 +212,13 @@ public final class TreeArchive {
             }
             if (!entryName.isEmpty()) {
                 put(status, entryName + "/", TarConstants.LF_DIR, "");
+                if (isLayer
+                        && Arrays.equals(
+                                YES,
+                                LinuxFiles.extendedAttribute(
+                                        new Place(folder, name).path(), "trusted.overlay.opaque"))) {
+                    put(status, entryName + "/" + WHITEOUT + WHITEOUT + ".opq", TarConstants.LF_NORMAL, "");
+                }
             }
             if (!enters.test(status.fileSystem())) {
                 return;
@@ -311,9 +265,7 @@ public final class TreeArchive {
                     return;
                 }
                 byte[] capability = LinuxFiles.extendedAttribute(fd, CAPABILITY);
-                TarArchiveEntry entry = begin(status, entryName, TarConstants.LF_NORMAL, "", capability);
-                entry.setSize(status.sizeBytes());
-                tar.putArchiveEntry(entry);
+                tar.begin(status, entryName, TarConstants.LF_NORMAL, "", capability);
                 long left = status.sizeBytes();
                 while (left > 0) {
                     int length = LinuxPipes.read(fd, chunk.asSlice(0, Math.min(left, CHUNK_BYTES)));
@@ -323,10 +275,10 @@ public final class TreeArchive {
                     } else {
                         MemorySegment.copy(chunk, ValueLayout.JAVA_BYTE, 0, bytes, 0, length);
                     }
-                    tar.write(bytes, 0, length);
+                    tar.write(bytes, length);
                     left -= length;
                 }
-                tar.closeArchiveEntry();
+
             } finally {
                 LinuxFiles.close(fd);
             }
@@ -340,14 +292,26 @@ public final class TreeArchive {
      * @param enters whether folders of a file system, by its number, are entered
      */
     public static void write(Place place, String name, LongPredicate enters, OutputStream out) throws IOException {
-        TarArchiveOutputStream tar = new TarArchiveOutputStream(out, StandardCharsets.ISO_8859_1.name());
-        tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_TRUNCATE);
-        tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_STAR);
+        write(place, name, enters, false, out);
+    }
+
+    /**
+     * Writes the upper folder of an overlay as a layer of an image: with marks for what is deleted, and whole seconds.
+     */
+    static void writeLayer(Path upper, OutputStream out) throws IOException {
+        try (Root root = Root.of(upper);
+                Place place = root.place("", true)) {
+            write(place, "", fileSystem -> true, true, out);
+        }
+    }
+
+    private static void write(Place place, String name, LongPredicate enters, boolean isLayer, OutputStream out)
+            throws IOException {
+        TarOutput tar = new TarOutput(out, !isLayer);
         try (Arena arena = Arena.ofConfined()) {
-            new Writer(tar, enters, arena.allocate(CHUNK_BYTES)).write(place.folder(), place.name(), name, 0);
+            new Writer(tar, isLayer, enters, arena.allocate(CHUNK_BYTES)).write(place.folder(), place.name(), name, 0);
         }
         tar.finish();
-        tar.flush();
     }
 
     // ---- archive to files
@@ -387,7 +351,7 @@ public final class TreeArchive {
                 }
                 String given = name(entry.getName());
                 String name = Root.clean(given);
-                if (List.of(given.split("/", -1)).contains("..")) {
+                if (given.contains("..") && List.of(given.split("/", -1)).contains("..")) {
                     throw EngineException.invalid("the archive has a name that leads up: " + given);
                 }
                 extract(root, folder, last.place(name), entry, tar, keepKinds);
@@ -447,7 +411,7 @@ public final class TreeArchive {
 
         /** Returns the place of a name, which is good until the next call. */
         Place place(String name) throws IOException {
-            String whole = Root.clean(top + "/" + name);
+            String whole = Root.clean(top.isEmpty() ? name : top + "/" + name);
             int slash = whole.lastIndexOf('/');
             String wanted = whole.substring(0, Math.max(0, slash));
             if (last != null && parent.equals(wanted)) {

@@ -1,0 +1,49 @@
+package io.skep.build;
+
+import io.skep.engine.Workbench;
+import io.skep.engine.file.MountedRoot;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one COPY takes from a stage or an image. Layers never change, so they are mounted only for what is not known.
+ */
+final class StageFiles implements AutoCloseable {
+    private record Selection(
+            String chainId, List<String> sources, List<String> excludes, boolean parents, boolean owners) {}
+
+    private static final KnownDigests<Selection> KNOWN = new KnownDigests<>(500);
+
+    private final Workbench bench;
+    private final Workbench.Tree tree;
+    private final Step.Copy step;
+    private @Nullable MountedRoot mounted;
+
+    StageFiles(Workbench bench, Workbench.Tree tree, Step.Copy step) {
+        this.bench = bench;
+        this.tree = tree;
+        this.step = step;
+    }
+
+    Sources files() throws IOException {
+        if (mounted == null) {
+            mounted = bench.open(tree);
+        }
+        return new Sources(mounted.path(), mounted.root(), step.excludes());
+    }
+
+    byte[] digest() throws IOException {
+        boolean owners = step.owner().isEmpty();
+        return KNOWN.of(
+                new Selection(tree.chainId(), step.sources(), step.excludes(), step.parents(), owners),
+                () -> TreeDigest.of(files(), files().find(step), owners));
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (mounted != null) {
+            mounted.close();
+        }
+    }
+}

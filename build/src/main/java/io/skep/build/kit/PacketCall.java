@@ -1,0 +1,77 @@
+package io.skep.build.kit;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.skep.buildkit.filesync.FileSyncGrpc;
+import io.skep.buildkit.filesync.Packet;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transfer of files that is read by waiting. Up to {@value #AHEAD} packets are taken ahead: asked for one by one,
+ * each would cost two changes of thread, which is more than a small file does.
+ */
+final class PacketCall implements AutoCloseable {
+    private static final int AHEAD = 128;
+
+    /** Clients send 32 KiB at a time. */
+    private static final int PACKET_BYTES_MAX = 128 << 10;
+
+    private final ClientCall<Packet, Packet> call;
+
+    /** The end is an empty one. */
+    private final BlockingQueue<Optional<Packet>> come = new LinkedBlockingQueue<>();
+
+    private volatile Status end = Status.OK;
+    private int taken;
+
+    PacketCall(Channel channel, Metadata headers) {
+        call = channel.newCall(
+                FileSyncGrpc.getDiffCopyMethod(),
+                CallOptions.DEFAULT.withExecutor(Runnable::run).withMaxInboundMessageSize(PACKET_BYTES_MAX));
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(Packet packet) {
+                        come.add(Optional.of(packet));
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        end = status;
+                        come.add(Optional.empty());
+                    }
+                },
+                headers);
+        call.request(AHEAD);
+    }
+
+    /** Returns the next packet, or null, once, at the end. */
+    @Nullable
+    Packet read() throws StatusException, InterruptedException {
+        Optional<Packet> next = come.take();
+        if (next.isEmpty() && !end.isOk()) {
+            throw end.asException();
+        }
+        if (++taken % (AHEAD / 2) == 0) {
+            call.request(AHEAD / 2);
+        }
+        return next.orElse(null);
+    }
+
+    /** Sends without waiting; whoever does bounds what is unanswered. */
+    void write(Packet packet) {
+        call.sendMessage(packet);
+    }
+
+    @Override
+    public void close() {
+        call.cancel("the transfer is over", null);
+    }
+}

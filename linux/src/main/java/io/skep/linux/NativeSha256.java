@@ -1,0 +1,91 @@
+package io.skep.linux;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SymbolLookup;
+import java.lang.foreign.ValueLayout;
+import java.security.MessageDigest;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * SHA-256 by the machine's libcrypto, for large amounts. Java uses the processor's instructions for it only with the
+ * optimising compiler, which the daemon goes without; it is then about ten times slower.
+ */
+public final class NativeSha256 extends MessageDigest {
+    /** More than SHA256_CTX has, which holds no pointers and so may be copied. */
+    private static final int STATE_BYTES = 128;
+
+    private static final int DIGEST_BYTES = 32;
+    private static final Optional<Functions> LIBRARY = load("libcrypto.so.3").or(() -> load("libcrypto.so.1.1"));
+
+    private record Functions(MemorySegment begin, MemorySegment update, MemorySegment end) {}
+
+    private final Functions functions;
+    private byte @Nullable [] state;
+
+    private NativeSha256(Functions functions) {
+        super("SHA-256");
+        this.functions = functions;
+    }
+
+    /** Returns a digest, which is best given large pieces; none where the library is not installed. */
+    public static Optional<MessageDigest> find() {
+        return LIBRARY.map(NativeSha256::new);
+    }
+
+    @SuppressWarnings("restricted") // the launcher allows it
+    private static Optional<Functions> load(String name) {
+        try {
+            SymbolLookup library = SymbolLookup.libraryLookup(name, Arena.global());
+            return Optional.of(new Functions(
+                    library.findOrThrow("SHA256_Init"),
+                    library.findOrThrow("SHA256_Update"),
+                    library.findOrThrow("SHA256_Final")));
+        } catch (IllegalArgumentException | NoSuchElementException e) {
+            return Optional.empty();
+        }
+    }
+
+    private MemorySegment state(NativeCall call) {
+        MemorySegment memory = call.memory(STATE_BYTES);
+        if (state == null) {
+            var _ = call.call(functions.begin(), memory.address());
+        } else {
+            MemorySegment.copy(state, 0, memory, ValueLayout.JAVA_BYTE, 0, STATE_BYTES);
+        }
+        return memory;
+    }
+
+    @Override
+    protected void engineUpdate(byte value) {
+        engineUpdate(new byte[] {value}, 0, 1);
+    }
+
+    @Override
+    protected void engineUpdate(byte[] bytes, int offset, int length) {
+        try (NativeCall call = new NativeCall()) {
+            MemorySegment now = state(call);
+            MemorySegment piece = call.memory(length);
+            MemorySegment.copy(bytes, offset, piece, ValueLayout.JAVA_BYTE, 0, length);
+            var _ = call.call(functions.update(), now.address(), piece.address(), length);
+            state = now.toArray(ValueLayout.JAVA_BYTE);
+        }
+    }
+
+    @Override
+    protected byte[] engineDigest() {
+        try (NativeCall call = new NativeCall()) {
+            MemorySegment digest = call.memory(DIGEST_BYTES);
+            var _ = call.call(functions.end(), digest.address(), state(call).address());
+            state = null;
+            return digest.toArray(ValueLayout.JAVA_BYTE);
+        }
+    }
+
+    @Override
+    protected void engineReset() {
+        state = null;
+    }
+}

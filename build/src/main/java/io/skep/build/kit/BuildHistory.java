@@ -1,7 +1,6 @@
 package io.skep.build.kit;
 
 import io.skep.buildkit.control.BuildHistoryEvent;
-import io.skep.buildkit.control.BuildHistoryEvent.Type;
 import io.skep.buildkit.control.BuildHistoryRequest;
 import io.skep.buildkit.control.BuildRecord;
 import io.skep.buildkit.control.StatusResponse;
@@ -52,7 +51,7 @@ final class BuildHistory {
 
     synchronized void begin(BuildRecord record) {
         running.put(record.getRef(), record);
-        tell(Type.STARTED, record);
+        tell(BuildHistoryEvent.Type.STARTED, record);
     }
 
     synchronized void end(BuildRecord record, List<StatusResponse> progress) {
@@ -73,15 +72,15 @@ final class BuildHistory {
         } catch (IOException e) {
             LOG.warn("a build is missing from the history in {}: {}", folder, e.getMessage());
         }
-        tell(Type.COMPLETE, record);
+        tell(BuildHistoryEvent.Type.COMPLETE, record);
     }
 
     /** Tells what there is; then, unless the request wants no more, what happens until {@link #leave}. */
     synchronized void listen(BuildHistoryRequest request, Consumer<BuildHistoryEvent> listener) {
-        running.values().forEach(record -> listener.accept(event(Type.STARTED, record)));
+        running.values().forEach(record -> listener.accept(event(BuildHistoryEvent.Type.STARTED, record)));
         if (!request.getActiveOnly()) {
             for (Path file : request.getRef().isEmpty() ? files() : List.of(file(request.getRef()))) {
-                record(file).ifPresent(record -> listener.accept(event(Type.COMPLETE, record)));
+                record(file).ifPresent(record -> listener.accept(event(BuildHistoryEvent.Type.COMPLETE, record)));
             }
         }
         if (!request.getEarlyExit()) {
@@ -115,14 +114,16 @@ final class BuildHistory {
             throw EngineException.notFound(
                     "the build " + reference + " is not in the history: see docker buildx history ls");
         }
-        tell(Type.DELETED, BuildRecord.newBuilder().setRef(reference).build());
+        tell(
+                BuildHistoryEvent.Type.DELETED,
+                BuildRecord.newBuilder().setRef(reference).build());
     }
 
-    private void tell(Type type, BuildRecord record) {
+    private void tell(BuildHistoryEvent.Type type, BuildRecord record) {
         listeners.forEach(each -> each.accept(event(type, record)));
     }
 
-    private static BuildHistoryEvent event(Type type, BuildRecord record) {
+    private static BuildHistoryEvent event(BuildHistoryEvent.Type type, BuildRecord record) {
         return BuildHistoryEvent.newBuilder().setType(type).setRecord(record).build();
     }
 

@@ -318,7 +318,12 @@ public final class TreeArchive {
 
     /** Whether the first block of a file is that of an archive: it holds a sum of its own bytes. */
     public static boolean isArchive(byte[] block) {
-        return block.length == BLOCK_BYTES && TarUtils.verifyCheckSum(block) && block[0] != 0;
+        try {
+            return block.length == BLOCK_BYTES && TarUtils.verifyCheckSum(block) && block[0] != 0;
+        } catch (IllegalArgumentException _) {
+            // Where the sum would be is no number.
+            return false;
+        }
     }
 
     /**

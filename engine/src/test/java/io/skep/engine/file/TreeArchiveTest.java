@@ -65,4 +65,10 @@ final class TreeArchiveTest {
             TreeArchive.extract(root, "", new ByteArrayInputStream(archive.toByteArray()), false);
         }
     }
+
+    @Test
+    void aTextIsNoArchive() {
+        assertThat(TreeArchive.isArchive("bee ".repeat(128).getBytes(StandardCharsets.US_ASCII)))
+                .isFalse();
+    }
 }

@@ -33,7 +33,7 @@ final class Doctor {
     private static final long DISK_WANTED_BYTES = 2L << 30;
     private static final String KERNEL = "kernel";
     private static final long SMALL_BOARD_BYTES = 1L << 30;
-private static final String MEMORY = "memory";
+    private static final String MEMORY = "memory";
     private static final String CERTIFICATES = "certificates";
 
     private final Path root;
@@ -91,22 +91,26 @@ private static final String MEMORY = "memory";
     }
 
     /** What a board with a gigabyte or less can do without; nothing for larger ones. */
-List<Finding> smallBoard(long memoryBytes) {
-if (memoryBytes > SMALL_BOARD_BYTES) {
-return List.of();
-}
-List<String> savings = new ArrayList<>();
-if (configuration.engine().wanted()) {
-savings.add("if it only manages, \"engine\": \"none\" saves containerd (36 MiB)");
-}
-savings.add("as a worker it needs 10 MiB less than as a manager");
-if (isInstalled.test("dockerd")) {
-savings.add("a Docker Engine that runs beside it takes 110 MiB: systemctl disable --now docker.socket docker.service");
-}
-return List.of(Finding.warn("small board", "of its " + (memoryBytes >> 20) + " MiB skepd needs about 70 for itself", String.join("; ", savings)));
-}
+    List<Finding> smallBoard(long memoryBytes) {
+        if (memoryBytes > SMALL_BOARD_BYTES) {
+            return List.of();
+        }
+        List<String> savings = new ArrayList<>();
+        if (configuration.engine().wanted()) {
+            savings.add("if it only manages, \"engine\": \"none\" saves containerd (36 MiB)");
+        }
+        savings.add("as a worker it needs 10 MiB less than as a manager");
+        if (isInstalled.test("dockerd")) {
+            savings.add(
+                    "a Docker Engine that runs beside it takes 110 MiB: systemctl disable --now docker.socket docker.service");
+        }
+        return List.of(Finding.warn(
+                "small board",
+                "of its " + (memoryBytes >> 20) + " MiB skepd needs about 70 for itself",
+                String.join("; ", savings)));
+    }
 
-/** Whether the memory of containers is counted and limited; Raspberry Pi OS does not unless it is told to. */
+    /** Whether the memory of containers is counted and limited; Raspberry Pi OS does not unless it is told to. */
     Finding memory() {
         Path groups = root.resolve("sys/fs/cgroup");
         Path second = groups.resolve("cgroup.controllers");

@@ -1,11 +1,11 @@
 package io.skep.cli;
 
-import io.skep.linux.Machine;
 import io.skep.daemon.config.Arguments;
 import io.skep.daemon.config.Configuration;
 import io.skep.daemon.config.LoadedConfiguration;
 import io.skep.daemon.config.Surroundings;
 import io.skep.linux.LinuxClock;
+import io.skep.linux.Machine;
 import io.skep.linux.SearchPath;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ final class DoctorCommand implements Callable<Integer> {
                 findings.addAll(doctor.programs());
             }
             findings.addAll(doctor.smallBoard(Machine.memoryBytes()));
-findings.add(clock(LinuxClock.isSynchronised()));
+            findings.add(clock(LinuxClock.isSynchronised()));
             findings.addAll(doctor.ports());
             findings.add(doctor.mtu());
         }

@@ -46,15 +46,15 @@ class DoctorTest {
     }
 
     @Test
-void aBoardWithAGigabyteHearsWhatItCanDoWithout() throws IOException {
-assertThat(doctor().smallBoard(1850L << 20)).isEmpty();
-assertThat(doctor().smallBoard(906L << 20)).singleElement().satisfies(finding -> {
-assertThat(finding.what()).contains("906 MiB");
-assertThat(finding.wayOut()).contains("\"engine\": \"none\"");
-});
-}
+    void aBoardWithAGigabyteHearsWhatItCanDoWithout() throws IOException {
+        assertThat(doctor().smallBoard(1850L << 20)).isEmpty();
+        assertThat(doctor().smallBoard(906L << 20)).singleElement().satisfies(finding -> {
+            assertThat(finding.what()).contains("906 MiB");
+            assertThat(finding.wayOut()).contains("\"engine\": \"none\"");
+        });
+    }
 
-@Test
+    @Test
     void aKernelThatWasReplacedWantsARestart() throws IOException {
         write("proc/sys/kernel/osrelease", "6.12.0\n");
         Files.createDirectories(root.resolve("lib/modules/6.12.1"));

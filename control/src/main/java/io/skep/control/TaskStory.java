@@ -134,10 +134,11 @@ final class TaskStory {
         }
         String age = age(task);
         String obstacle = task.getStatus().getErr();
-if (!obstacle.isEmpty() && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
-return "has been on " + node + " for " + age + " and " + (obstacle.startsWith("waits") ? "" : "waits: ") + obstacle;
-}
-return switch (task.getStatus().getState()) {
+        if (!obstacle.isEmpty() && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
+            return "has been on " + node + " for " + age + " and " + (obstacle.startsWith("waits") ? "" : "waits: ")
+                    + obstacle;
+        }
+        return switch (task.getStatus().getState()) {
             case ASSIGNED, ACCEPTED -> "was given to " + node + " " + age + " ago, which has yet to begin with it";
             case PREPARING ->
                 "is being prepared on " + node + " for " + age + ": image " + Words.imageOf(task.getSpec())

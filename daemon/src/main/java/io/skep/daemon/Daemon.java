@@ -1,6 +1,5 @@
 package io.skep.daemon;
 
-import io.skep.manager.ClusterAccess;
 import io.skep.agent.HostDescription;
 import io.skep.api.ApiServer;
 import io.skep.api.AuditLog;
@@ -19,6 +18,7 @@ import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.log.SyslogForwarder;
 import io.skep.linux.Machine;
+import io.skep.manager.ClusterAccess;
 import io.skep.task.EngineExecutor;
 import io.skep.task.TaskNode;
 import io.skep.wire.Platform;
@@ -51,8 +51,8 @@ final class Daemon {
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
     private static final int FORCED = 1;
-private static final int PAUSE_TASKS_MAX = 5000;
-private static final int PAUSE_NODES_MAX = 100;
+    private static final int PAUSE_TASKS_MAX = 5000;
+    private static final int PAUSE_NODES_MAX = 100;
     private static final String WITHOUT_EXECUTOR = "Skep runs no containers on this node: ";
     private static final Duration CERTIFICATE_CHECK = Duration.ofSeconds(2);
     private static final Duration LAN_CHECK = Duration.ofSeconds(5);
@@ -129,25 +129,27 @@ private static final int PAUSE_NODES_MAX = 100;
         // Closed first, so that callers here are still answered while leadership goes to another manager.
         keep("node", node);
         node.start();
-if (configuration.metricsAddress().isPresent()) {
+        if (configuration.metricsAddress().isPresent()) {
             keep("metrics", Metrics.serve(configuration.metricsAddress().get(), Version.CURRENT, node));
         }
-listeners.open(server);
-IdleHeap heap = IdleHeap.ofThisProcess();
-repeat(IdleHeap.PERIOD, () -> {
-if (mayPause(node.cluster())) {
-heap.look();
-}
-});
+        listeners.open(server);
+        IdleHeap heap = IdleHeap.ofThisProcess();
+        repeat(IdleHeap.PERIOD, () -> {
+            if (mayPause(node.cluster())) {
+                heap.look();
+            }
+        });
         Signals.handle("HUP", () -> housekeeping.execute(this::reload));
     }
 
     /** A manager of a large cluster would stand still in a full collection until the others elect a new leader. */
-private static boolean mayPause(@Nullable ClusterAccess cluster) {
-return cluster == null || (cluster.local().tasks().size() <= PAUSE_TASKS_MAX && cluster.local().nodes().size() <= PAUSE_NODES_MAX);
-}
+    private static boolean mayPause(@Nullable ClusterAccess cluster) {
+        return cluster == null
+                || (cluster.local().tasks().size() <= PAUSE_TASKS_MAX
+                        && cluster.local().nodes().size() <= PAUSE_NODES_MAX);
+    }
 
-/** Begins to start the engine; without one this node is a manager only. */
+    /** Begins to start the engine; without one this node is a manager only. */
     private @Nullable Engine engine() throws StartException {
         Configuration.Engine wanted = configuration.engine();
         if (!wanted.wanted()) {

@@ -6,6 +6,8 @@ import io.skep.api.SocketApi;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -77,10 +79,17 @@ class NetworkChurnTest {
 
     private List<String> inventory() {
         return lab.hosts().stream()
-                .flatMap(host ->
-                        host.exec("sh", "-c", INVENTORY).lines().stream().map(line -> host.name() + " " + line))
+                .flatMap(host -> host.exec("sh", "-c", INVENTORY).lines().stream()
+                        .map(line -> host.name() + " " + withSortedTasks(line)))
                 .sorted()
                 .toList();
+    }
+
+    /** Which task of a service has which turn depends on who was heard of first. */
+    private static String withSortedTasks(String line) {
+        return line.contains("numgen")
+                ? Stream.of(line.split("[ ,]+", -1)).sorted().collect(Collectors.joining(" "))
+                : line;
     }
 
     /** The next ones are made while these go, so that addresses are used again at once. */

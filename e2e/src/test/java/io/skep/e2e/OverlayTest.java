@@ -145,6 +145,24 @@ class OverlayTest {
         first.docker("service", "rm", "dns").expect();
     }
 
+    private void anInternalNetworkLeadsToItsContainersAlone(Host first, Host second) {
+        first.docker("network", "create", "-d", "overlay", "--attachable", "--internal", "inner")
+                .expect();
+        first.docker("run", "-d", "--name", "shut", "--network", "inner", "bb:1")
+                .expect();
+        second.docker("network", "connect", "--alias", "late", "inner", "one").expect();
+        Await.until(
+                "a container that was connected later answers",
+                Swarm.SOON,
+                () -> in(first, "shut", "ping -c 1 -W 2 late").contains("bytes from"),
+                () -> in(first, "shut", "nslookup late"));
+        String outside = "ping -c 1 -W 2 " + lab.net() + ".254 2>&1";
+        assertThat(in(first, "shut", outside)).contains("unreachable");
+        assertThat(in(second, "one", outside)).contains("bytes from");
+        second.docker("network", "disconnect", "inner", "one").expect();
+        first.docker("rm", "-f", "shut").expect();
+    }
+
     private String ofLan(Host host) {
         return lab.net() + "." + 64 * host.number();
     }
@@ -242,7 +260,15 @@ class OverlayTest {
         second.startWithContainers();
         guest.start(Engine.DOCKER);
         Swarm swarm = new Swarm(lab);
-        swarm.init(first);
+        String dataPath = lab.net() + ".11";
+        first.exec("ip", "address", "add", dataPath + "/24", "dev", "eth0").expect();
+        swarm.init(first, "--data-path-addr", dataPath, "--data-path-port", "7789");
+        // Overlays that went to the usual address or port would not work.
+        first.exec(
+                        "nft",
+                        "table ip test { chain in { type filter hook input priority -10; udp dport 4789 drop; ip daddr != "
+                                + dataPath + " udp dport 7789 drop; }; }")
+                .expect();
         swarm.join(second, "worker");
         swarm.join(guest, "worker");
         List<Host> hosts = List.of(first, second, guest);
@@ -301,6 +327,7 @@ class OverlayTest {
                 () -> in(guest, "three", "ping -4 -c 1 -W 2 one").contains("bytes from 10."),
                 () -> in(guest, "three", "nslookup one"));
         guest.docker("rm", "-f", "three").expect();
+        anInternalNetworkLeadsToItsContainersAlone(first, second);
         second.docker("rm", "-f", "one").expect();
         first.docker("rm", "-f", "two").expect();
 

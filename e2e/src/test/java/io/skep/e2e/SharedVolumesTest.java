@@ -67,6 +67,7 @@ class SharedVolumesTest {
         swarm.createService(host, "bound", "--mount", "type=bind,src=" + point + "/app,dst=/data");
         swarm.createService(host, "named", "--mount", volume());
         services.forEach(service -> awaitReason(service, point + " is not mounted"));
+        assertThat(host.skep("why", "bound").out()).contains("and waits: " + point + " is not mounted");
         mount();
         for (String service : services) {
             swarm.awaitRunning(host, service, 1);

@@ -61,7 +61,9 @@ public final class TaskFreshness {
     private static boolean servesElsewhere(Service service, Task task) {
         Endpoint now = service.getEndpoint();
         Endpoint then = task.getEndpoint();
-        if (!task.hasEndpoint() || now.equals(then) || !now.getSpec().equals(then.getSpec())) {
+        // Before it is allocated a task has neither, and after its end they do not matter.
+        boolean holds = task.getStatus().getStateValue() >= TaskState.PENDING_VALUE && !TaskStates.isTerminal(task);
+        if (!holds || !task.hasEndpoint() || now.equals(then) || !now.getSpec().equals(then.getSpec())) {
             return false;
         }
         return !now.getPortsList().equals(then.getPortsList())

@@ -9,6 +9,7 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.Version;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class TaskFreshnessTest {
@@ -60,6 +61,11 @@ class TaskFreshnessTest {
 
         service.getEndpointBuilder().getPortsBuilder(0).setPublishedPort(30_001);
         assertThat(dirty()).isTrue();
+        for (TaskState without : List.of(TaskState.NEW, TaskState.FAILED)) {
+            task.getStatusBuilder().setState(without);
+            assertThat(dirty()).as("%s", without).isFalse();
+        }
+        task.getStatusBuilder().setState(TaskState.RUNNING);
 
         task.setEndpoint(service.getEndpoint());
         service.getEndpointBuilder().getVirtualIpsBuilder(0).setAddr("10.0.0.3/24");

@@ -98,7 +98,7 @@ public final class Layers {
      * @return the chain id of all of them
      * @throws IOException when a layer is damaged or is not the one that the image names
      */
-    public String unpack(List<Descriptor> layers, List<String> diffIds, ClientInterceptor lease) throws IOException {
+    public String unpack(List<Descriptor> layers, List<String> diffIds, Lease lease) throws IOException {
         if (layers.size() != diffIds.size()) {
             throw new IOException(
                     "the image has " + layers.size() + " layers, but its configuration names " + diffIds.size());
@@ -114,22 +114,28 @@ public final class Layers {
      *
      * @param index of the layer; those below it must be there
      */
-    public void unpack(Descriptor layer, List<String> diffIds, int index, ClientInterceptor lease) throws IOException {
-        String name = chainId(diffIds.subList(0, index + 1));
-        if (!has(name)) {
-            unpack(layer, diffIds.get(index), chainId(diffIds.subList(0, index)), name, lease);
-        }
+    public void unpack(Descriptor layer, List<String> diffIds, int index, Lease lease) throws IOException {
+        unpack(
+                layer,
+                diffIds.get(index),
+                chainId(diffIds.subList(0, index)),
+                chainId(diffIds.subList(0, index + 1)),
+                lease);
     }
 
     /**
-     * Makes a snapshot of one layer.
+     * Makes a snapshot of one layer, unless it is there; the lease keeps it in either case.
      *
      * @param diffId digest of the layer without compression
      * @param parent name of the snapshot below, or the empty name
      */
-    public void unpack(Descriptor layer, String diffId, String parent, String name, ClientInterceptor lease)
-            throws IOException {
-        SnapshotsGrpc.SnapshotsBlockingStub snapshots = containerd.snapshots().withInterceptors(lease);
+    public void unpack(Descriptor layer, String diffId, String parent, String name, Lease lease) throws IOException {
+        // One that is there may be somebody's who lets go of it in the next moment.
+        lease.keepSnapshot(snapshotter, name);
+        if (has(name)) {
+            return;
+        }
+        SnapshotsGrpc.SnapshotsBlockingStub snapshots = containerd.snapshots().withInterceptors(lease.interceptor());
         String key = "unpack-" + UUID.randomUUID() + "-" + name;
         List<Mount> mounts = snapshots
                 .prepare(PrepareSnapshotRequest.newBuilder()
@@ -142,7 +148,7 @@ public final class Layers {
         try {
             ApplyResponse applied = containerd
                     .diff()
-                    .withInterceptors(lease)
+                    .withInterceptors(lease.interceptor())
                     .apply(ApplyRequest.newBuilder()
                             .setDiff(layer)
                             .addAllMounts(mounts)
@@ -166,8 +172,9 @@ public final class Layers {
     }
 
     /** Gives what was written to a snapshot its own name: from now on others may lie on top of it. */
-    public void commit(String key, String name, ClientInterceptor lease) {
-        commit(containerd.snapshots().withInterceptors(lease), key, name);
+    public void commit(String key, String name, Lease lease) {
+        lease.keepSnapshot(snapshotter, name);
+        commit(containerd.snapshots().withInterceptors(lease.interceptor()), key, name);
     }
 
     private void commit(SnapshotsGrpc.SnapshotsBlockingStub snapshots, String key, String name) {

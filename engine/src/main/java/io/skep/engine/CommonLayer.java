@@ -75,7 +75,7 @@ final class CommonLayer {
                 .setDigest(stored.digest())
                 .setSize(stored.size())
                 .build();
-        layers.unpack(layer, stored.digest(), chainId, name, lease.interceptor());
+        layers.unpack(layer, stored.digest(), chainId, name, lease);
     }
 
     private static byte[] archive() throws IOException {

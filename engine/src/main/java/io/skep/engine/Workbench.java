@@ -320,7 +320,7 @@ public final class Workbench implements AutoCloseable {
             limitTimes(key);
             Layers.Change made = pack(key);
             Tree changed = on.with(descriptor(made), made.diffId());
-            layers.commit(key, changed.chainId(), lease.interceptor());
+            layers.commit(key, changed.chainId(), lease);
             committed = true;
             return changed;
         } finally {
@@ -512,7 +512,7 @@ public final class Workbench implements AutoCloseable {
                         ImageStore.descriptor(descriptor(made)),
                         changed.diffIds(),
                         changed.diffIds().size() - 1,
-                        lease.interceptor());
+                        lease);
         return changed;
     }
 
@@ -556,7 +556,7 @@ public final class Workbench implements AutoCloseable {
                         ImageStore.descriptor(layer),
                         tree.diffIds(),
                         on.diffIds().size(),
-                        lease.interceptor());
+                        lease);
         return tree;
     }
 

@@ -4,17 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Any;
-import io.grpc.ClientInterceptor;
 import io.skep.common.Digests;
-import io.skep.containerd.Containerd;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.Contents;
 import io.skep.containerd.Layers;
+import io.skep.containerd.Lease;
 import io.skep.containerd.Tar;
 import io.skep.containerd.containers.Container;
 import io.skep.containerd.containers.CreateContainerRequest;
 import io.skep.containerd.containers.DeleteContainerRequest;
-import io.skep.containerd.leases.CreateRequest;
 import io.skep.containerd.tasks.CreateTaskRequest;
 import io.skep.containerd.tasks.DeleteTaskRequest;
 import io.skep.containerd.tasks.StartRequest;
@@ -53,17 +51,14 @@ final class RunTest {
     private ContainerdFixture fixture;
     private Contents contents;
     private Layers layers;
-    private ClientInterceptor lease;
+    private Lease lease;
 
     @BeforeAll
     void start() throws IOException {
         fixture = new ContainerdFixture();
         contents = new Contents(fixture.containerd);
         layers = new Layers(fixture.containerd, "overlayfs");
-        fixture.containerd
-                .leases()
-                .create(CreateRequest.newBuilder().setId("test").build());
-        lease = Containerd.under("test");
+        lease = Lease.permanent(fixture.containerd, "test", Map.of());
     }
 
     @AfterAll
@@ -89,7 +84,7 @@ final class RunTest {
                 layer.length,
                 new ByteArrayInputStream(layer),
                 Map.of(),
-                lease);
+                lease.interceptor());
         return descriptor;
     }
 
@@ -174,6 +169,19 @@ final class RunTest {
     }
 
     @Test
+    void aLayerThatWasThereAlreadyOutlivesWhoUnpackedIt() throws Exception {
+        Descriptor stored = store(new Tar().file("shared", "b").bytes());
+        List<String> diffIds = List.of(stored.getDigest());
+        Lease earlier = Lease.permanent(fixture.containerd, "earlier", Map.of());
+        String chain = layers.unpack(List.of(stored), diffIds, earlier);
+
+        layers.unpack(List.of(stored), diffIds, lease);
+        earlier.end(true);
+
+        assertThat(layers.has(chain)).isTrue();
+    }
+
+    @Test
     void aLayerThatIsNotWhatTheImageNamesIsRefusedAndLeavesNothing() throws Exception {
         byte[] layer = new Tar().file("a", "b").bytes();
         Descriptor stored = store(layer);
@@ -197,12 +205,12 @@ final class RunTest {
         byte[] wrong = "wrong".getBytes(StandardCharsets.UTF_8);
         String digest = Digests.of(right);
         assertThatThrownBy(() -> contents.write(
-                        "try", digest, 0, right.length, new ByteArrayInputStream(wrong), Map.of(), lease))
+                        "try", digest, 0, right.length, new ByteArrayInputStream(wrong), Map.of(), lease.interceptor()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(digest);
         assertThat(contents.has(digest)).isFalse();
 
-        contents.write("try", digest, 0, right.length, new ByteArrayInputStream(right), Map.of(), lease);
+        contents.write("try", digest, 0, right.length, new ByteArrayInputStream(right), Map.of(), lease.interceptor());
         assertThat(contents.read(digest, 100)).isEqualTo(right);
         assertThatThrownBy(() -> contents.read(digest, 4)).hasMessageContaining("larger than 4 bytes");
     }

@@ -1,15 +1,13 @@
 package io.skep.engine;
 
-import io.grpc.ClientInterceptor;
 import io.skep.common.Digests;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
-import io.skep.containerd.Containerd;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.Contents;
 import io.skep.containerd.Layers;
+import io.skep.containerd.Lease;
 import io.skep.containerd.Tar;
-import io.skep.containerd.leases.CreateRequest;
 import io.skep.containerd.types.Descriptor;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.log.LogLine;
@@ -156,10 +154,7 @@ public final class TestEngine implements AutoCloseable {
 
     TestEngine(Config imageConfig, @Nullable Networkings networkings) throws Exception {
         this.networkings = networkings;
-        fixture.containerd
-                .leases()
-                .create(CreateRequest.newBuilder().setId("image").build());
-        ClientInterceptor lease = Containerd.under("image");
+        Lease lease = Lease.permanent(fixture.containerd, "image", Map.of());
         byte[] layer = layer();
         Descriptor descriptor = Descriptor.newBuilder()
                 .setMediaType("application/vnd.oci.image.layer.v1.tar")
@@ -167,7 +162,14 @@ public final class TestEngine implements AutoCloseable {
                 .setSize(layer.length)
                 .build();
         new Contents(fixture.containerd)
-                .write("l", descriptor.getDigest(), 0, layer.length, new ByteArrayInputStream(layer), Map.of(), lease);
+                .write(
+                        "l",
+                        descriptor.getDigest(),
+                        0,
+                        layer.length,
+                        new ByteArrayInputStream(layer),
+                        Map.of(),
+                        lease.interceptor());
         String chain = new Layers(fixture.containerd, "overlayfs")
                 .unpack(List.of(descriptor), List.of(descriptor.getDigest()), lease);
         image = new Image("sha256:1", "sha256:2", imageConfig, chain, "linux/amd64");

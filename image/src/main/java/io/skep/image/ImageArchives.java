@@ -383,12 +383,8 @@ final class ImageArchives {
 
     private void unpack(ImageDocument.Manifest manifest, ImageConfig config, Lease lease) throws IOException {
         Layers layers = store.layers();
-        String chain = Layers.chainId(config.diffIds());
-        if (!chain.isEmpty()) {
-            lease.keepSnapshot(layers.snapshotter(), chain);
-        }
-        layers.unpack(
-                manifest.layers().stream().map(ImageStore::descriptor).toList(), config.diffIds(), lease.interceptor());
+
+        layers.unpack(manifest.layers().stream().map(ImageStore::descriptor).toList(), config.diffIds(), lease);
         store.referToSnapshot(manifest.config(), config);
     }
 

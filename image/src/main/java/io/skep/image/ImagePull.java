@@ -316,14 +316,11 @@ final class ImagePull {
         Layers snapshots = store.layers();
         String chain = Layers.chainId(config.diffIds().subList(0, index + 1));
         boolean there = snapshots.has(chain);
-        if (there) {
-            lease.keepSnapshot(snapshots.snapshotter(), chain);
-            there = snapshots.has(chain);
-        }
+
         if (!there) {
             progress.accept(new ImageProgress.Transfer(id, "Extracting", layer.size(), layer.size()));
-            snapshots.unpack(ImageStore.descriptor(layer), config.diffIds(), index, lease.interceptor());
         }
+        snapshots.unpack(ImageStore.descriptor(layer), config.diffIds(), index, lease);
         progress.accept(new ImageProgress.Status(id, there && !fetched ? "Already exists" : "Pull complete"));
     }
 

@@ -526,7 +526,7 @@ public final class ImageStore implements ImageSource {
                             .map(ImageStore::descriptor)
                             .toList(),
                     variant.config().diffIds(),
-                    lease.interceptor());
+                    lease);
             referToSnapshot(variant.document().config(), variant.config());
         } finally {
             lease.end(false);

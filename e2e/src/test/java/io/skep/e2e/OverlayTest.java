@@ -163,6 +163,16 @@ class OverlayTest {
         first.docker("rm", "-f", "shut").expect();
     }
 
+    /** Gives a host an address in a second network, and lets overlays reach it only there, at port 7789. */
+    private static String dataPath(Host host) {
+        String address = "10.96.1." + host.number();
+        host.exec("ip", "address", "add", address + "/24", "dev", "eth0").expect();
+        String rules = "udp dport 4789 drop; ip daddr != " + address + " udp dport 7789 drop;";
+        host.exec("nft", "table ip test { chain in { type filter hook input priority -10; " + rules + " }; }")
+                .expect();
+        return address;
+    }
+
     private String ofLan(Host host) {
         return lab.net() + "." + 64 * host.number();
     }
@@ -260,18 +270,21 @@ class OverlayTest {
         second.startWithContainers();
         guest.start(Engine.DOCKER);
         Swarm swarm = new Swarm(lab);
-        String dataPath = lab.net() + ".11";
-        first.exec("ip", "address", "add", dataPath + "/24", "dev", "eth0").expect();
-        swarm.init(first, "--data-path-addr", dataPath, "--data-path-port", "7789");
-        // Overlays that went to the usual address or port would not work.
-        first.exec(
-                        "nft",
-                        "table ip test { chain in { type filter hook input priority -10; udp dport 4789 drop; ip daddr != "
-                                + dataPath + " udp dport 7789 drop; }; }")
-                .expect();
-        swarm.join(second, "worker");
-        swarm.join(guest, "worker");
         List<Host> hosts = List.of(first, second, guest);
+        swarm.init(first, "--data-path-addr", dataPath(first), "--data-path-port", "7789");
+        for (Host host : List.of(second, guest)) {
+            host.docker(
+                            "swarm",
+                            "join",
+                            "--token",
+                            swarm.token("worker"),
+                            "--advertise-addr",
+                            host.address(),
+                            "--data-path-addr",
+                            dataPath(host),
+                            first.address())
+                    .expect();
+        }
         hosts.forEach(host -> host.load(lab.image()));
 
         Path file = Files.writeString(lab.state().resolve("stack.yml"), STACK);

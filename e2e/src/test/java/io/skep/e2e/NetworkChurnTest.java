@@ -19,12 +19,6 @@ class NetworkChurnTest {
     private static final int AT_ONCE = 20;
     private static final int FIRST_PORT = 20_000;
 
-    private static final String SERVICE = """
-        {"Name": "s%1$d", "EndpointSpec": {"Ports": [{"TargetPort": 80, "PublishedPort": %1$d}]},
-         "TaskTemplate": {"Networks": [{"Target": "lasting"}, {"Target": "%2$s"}],
-          "ContainerSpec": {"Image": "bb:1", "StopSignal": "SIGKILL",
-           "Command": ["sh", "-c", "echo %1$d >/www/index.html; exec httpd -f -h /www"]}}}""";
-
     /** Prints each network namespace of a host with its links, addresses, routes, neighbours, rules and open ports. */
     private static final String INVENTORY = """
         for namespace in /proc/1/ns/net $(awk '$3 == "nsfs" && $2 ~ /^.run.skep/ {print $2}' /proc/mounts); do
@@ -97,7 +91,7 @@ class NetworkChurnTest {
         String network = "n" + firstPort;
         manager.docker("network", "create", "-d", "overlay", network).expect();
         for (int port = firstPort; port < endPort; port++) {
-            send("POST", "/services/create", SERVICE.formatted(port, network));
+            send("POST", "/services/create", service(port, network));
         }
         for (int port = firstPort; port < endPort; port++) {
             for (Host host : lab.hosts()) {
@@ -113,6 +107,14 @@ class NetworkChurnTest {
             send("DELETE", "/services/s" + port, "");
         }
         send("DELETE", "/networks/" + network, "");
+    }
+
+    private static String service(int port, String network) {
+        return """
+        {"Name": "s%1$d", "EndpointSpec": {"Ports": [{"TargetPort": 80, "PublishedPort": %1$d}]},
+         "TaskTemplate": {"Networks": [{"Target": "lasting"}, {"Target": "%2$s"}],
+          "ContainerSpec": {"Image": "bb:1", "StopSignal": "SIGKILL",
+           "Command": ["sh", "-c", "echo %1$d >/www/index.html; exec httpd -f -h /www"]}}}""".formatted(port, network);
     }
 
     private void send(String method, String path, String body) throws IOException {

@@ -45,13 +45,16 @@ final class PullThrough {
         this.engine = engine;
     }
 
-    /**
-     * Returns the repository outside that one of the cluster stands for. Names have no colon, so a port follows "_".
-     */
-    Optional<Repository> upstream(ClusterState state, String repository) {
+    /** Returns the registry outside that a repository holds copies from. Names have no colon, so a port follows "_". */
+    static Optional<String> origin(ClusterState state, String repository) {
         return RegistryEndpoints.registry(state).getPullThroughList().stream()
                 .filter(host -> repository.startsWith(host.replace(':', '_') + "/"))
-                .findFirst()
+                .findFirst();
+    }
+
+    /** Returns the repository outside that one of the cluster stands for. */
+    Optional<Repository> upstream(ClusterState state, String repository) {
+        return origin(state, repository)
                 .map(host -> Reference.parse(host + repository.substring(host.length())))
                 .map(name -> engine.engine().images().registry().upstream(name));
     }

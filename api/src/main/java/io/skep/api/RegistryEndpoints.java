@@ -177,7 +177,7 @@ final class RegistryEndpoints {
         }
         boolean change = !call.method().equals("GET") && !call.method().equals("HEAD");
         // Copies are fetched without a password, so they are no secret.
-        boolean copy = pullThrough.upstream(gate.cluster().local(), name).isPresent();
+        boolean copy = PullThrough.origin(gate.cluster().local(), name).isPresent();
         Optional<String> refusal = copy && !change ? Optional.empty() : rights.refusal(name, change);
         if (refusal.isPresent()) {
             throw new RefusedException(403, "DENIED", refusal.get());

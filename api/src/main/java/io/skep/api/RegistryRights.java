@@ -6,8 +6,11 @@ import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.Node;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Which repositories of the cluster's registry a client may use. */
 @FunctionalInterface
@@ -35,8 +38,11 @@ interface RegistryRights {
 
     /** A worker reads the repositories of its tasks: who could push would decide what runs on managers. */
     static RegistryRights ofNode(Supplier<ClusterState> newest, String nodeId) {
+        // Once for a request, also one for the catalog.
+        AtomicReference<@Nullable ClusterState> read = new AtomicReference<>();
         return (repository, change) -> {
-            ClusterState state = newest.get();
+            ClusterState state = Objects.requireNonNullElseGet(read.get(), newest);
+            read.set(state);
             Node node = state.nodes().get(nodeId);
             if (node == null) {
                 return Optional.of("this node is not in the cluster any more");

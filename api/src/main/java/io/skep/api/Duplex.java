@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,11 +20,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>What the client sends waits in a queue; reading from the connection stops while that holds
  * {@value #QUEUE_BYTES_MAX} bytes. Writing waits until the connection took the bytes, so a slow client slows down
- * whoever writes. The event loop calls {@link #received}, {@link #inputEnded} and {@link #end}; everything else any
- * thread.
+ * whoever writes. The event loop calls {@link #received}, {@link #drained}, {@link #inputEnded} and {@link #end};
+ * everything else any thread.
  */
 final class Duplex implements DuplexStream {
     private static final int QUEUE_BYTES_MAX = 256 << 10;
+    private static final int TRICKLE_BYTES = 32 << 10;
+    private static final int TRICKLE_COUNT_MIN = 8;
+    private static final long GATHER_NANOS = 3_000_000;
 
     private final Channel channel;
     private final Outgoing outgoing;
@@ -32,6 +36,9 @@ final class Duplex implements DuplexStream {
     private final CountDownLatch begun = new CountDownLatch(1);
     private final Deque<byte[]> queue = new ArrayDeque<>();
     private int queuedBytes;
+    private int drainedBytes;
+    private long drainedNanos;
+    private int trickleCount;
     private boolean inputEnded;
     private boolean ended;
 
@@ -104,6 +111,7 @@ final class Duplex implements DuplexStream {
             return;
         }
         begun.await();
+        expectAnswer();
         outgoing.write(Unpooled.wrappedBuffer(piece));
     }
 
@@ -131,15 +139,49 @@ final class Duplex implements DuplexStream {
         bytes.readBytes(piece);
         queue.add(piece);
         queuedBytes += piece.length;
+        drainedBytes += piece.length;
         if (queuedBytes >= QUEUE_BYTES_MAX) {
             channel.config().setAutoRead(false);
         }
         notifyAll();
     }
 
+    /**
+     * Says that all was read that had come. A client of the builder writes the name of each file by itself, and to wake
+     * three threads for each costs more than the file does: in such a trickle, reading pauses to let some gather.
+     */
+    synchronized void drained() {
+        long nowNanos = System.nanoTime();
+        boolean trickles = drainedBytes < TRICKLE_BYTES && nowNanos - drainedNanos < 2 * GATHER_NANOS;
+        trickleCount = trickles ? trickleCount + 1 : 0;
+        drainedBytes = 0;
+        drainedNanos = nowNanos;
+        if (trickleCount >= TRICKLE_COUNT_MIN
+                && isHttp2(request)
+                && channel.config().isAutoRead()) {
+            channel.config().setAutoRead(false);
+            var _ = channel.eventLoop().schedule(this::resume, GATHER_NANOS, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private synchronized void expectAnswer() {
+        if (trickleCount >= TRICKLE_COUNT_MIN) {
+            resume();
+        }
+        trickleCount = 0;
+    }
+
+    private synchronized void resume() {
+        channel.config().setAutoRead(queuedBytes < QUEUE_BYTES_MAX);
+    }
+
     synchronized void inputEnded() {
         inputEnded = true;
         notifyAll();
+        if (isHttp2(request)) {
+            // It has no half-closed connections, and nobody may be reading who would notice.
+            var _ = channel.close();
+        }
     }
 
     @Override

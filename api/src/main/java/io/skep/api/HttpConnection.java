@@ -103,6 +103,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        if (duplex != null) {
+            duplex.drained();
+        }
+        context.fireChannelReadComplete();
+    }
+
+    @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (duplex != null && message instanceof ByteBuf bytes) {
             duplex.received(bytes);

@@ -58,6 +58,7 @@ final class KitBuilds {
                     history.end(BuildRecords.ended(record, progress, answer, failure, Instant.now()), progress);
                 }
             } finally {
+                sessions.abandon(request.getSession());
                 forget(request.getRef(), recorded);
                 client.accept(answer, failure);
             }

@@ -27,6 +27,11 @@ final class KitSessions {
         byId.remove(id);
     }
 
+    /** Waits no more for a session: the client of a short build may be done before it has offered one. */
+    void abandon(String id) {
+        byId.computeIfPresent(id, (_, session) -> session.isDone() ? session : null);
+    }
+
     static ClientSession await(CompletableFuture<ClientSession> session, String id)
             throws IOException, InterruptedException {
         try {

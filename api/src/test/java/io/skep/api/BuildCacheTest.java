@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -154,7 +155,28 @@ class BuildCacheTest {
                 FROM scratch
                 COPY --from=make /word /
                 """);
-        docker.ok("buildx", "build", "--platform", "linux/amd64,linux/s390x", "-t", name, "--push", context.toString());
+        Path folder = served.folder.resolve("platforms");
+        Path archive = served.folder.resolve("platforms.tar");
+        docker.ok(
+                "buildx",
+                "build",
+                "--platform=linux/amd64,linux/s390x",
+                "--tag=" + name,
+                "--output=type=registry",
+                "--output=" + folder,
+                "--output=type=oci,dest=" + archive,
+                "--annotation=index:hive=all",
+                "--annotation=manifest[linux/s390x]:comb=one",
+                context.toString());
+
+        assertThat(folder.resolve("linux_amd64/word")).hasContent("for amd64");
+        assertThat(folder.resolve("linux_s390x/word")).hasContent("for s390x");
+        String index =
+                docker.ok("buildx", "imagetools", "inspect", "--raw", name).strip();
+        assertThat(index).contains("{\"hive\":\"all\"}");
+        assertThat(Files.readString(archive, StandardCharsets.ISO_8859_1))
+                .contains(index, "\"architecture\":\"s390x\"")
+                .containsOnlyOnce("{\"comb\":\"one\"}");
         assertThat(docker.ok("buildx", "imagetools", "inspect", name))
                 .contains("application/vnd.oci.image.index.v1+json", "linux/amd64", "linux/s390x");
 
@@ -162,9 +184,16 @@ class BuildCacheTest {
         DockerCli.Result refused =
                 docker.run("buildx", "build", "--platform", "linux/amd64,linux/mips64le", context.toString());
         assertThat(refused.err()).contains("RUN needs the platform linux/mips64le", "Dockerfile:3");
-        assertThat(docker.run("buildx", "build", "--platform", "linux/amd64,linux/s390x", "-o", "x", context.toString())
+        assertThat(docker.run(
+                                "buildx",
+                                "build",
+                                "--platform",
+                                "linux/amd64,linux/s390x",
+                                "-o",
+                                "type=local,platform-split=false,dest=" + folder,
+                                context.toString())
                         .err())
-                .contains("the exporter local takes one platform at a time");
+                .contains("platform-split=false is not there for several platforms");
     }
 
     private String run(String image) throws Exception {

@@ -3,11 +3,21 @@ package io.skep.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.engine.Workbench;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -15,6 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What buildx and compose ask beside a plain build, against a real engine. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -100,6 +112,69 @@ class BuildClientsTest {
         assertThat(served.folder.resolve("run/builds")).isEmptyDirectory();
         docker.ok("buildx", "history", "rm", "--all");
         assertThat(docker.ok("buildx", "history", "ls")).hasLineCount(1);
+    }
+
+    @Test
+    void aSessionEndsWithItsClient() throws Exception {
+        try (SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(served.socket()))) {
+            client.write(StandardCharsets.US_ASCII.encode(String.join(
+                    "\r\n",
+                    "POST /session HTTP/1.1",
+                    "Host:",
+                    "Connection: Upgrade",
+                    "Upgrade: h2c",
+                    "X-Docker-Expose-Session-Uuid: gone",
+                    "\r\n")));
+            BufferedReader answer = new BufferedReader(Channels.newReader(client, StandardCharsets.ISO_8859_1));
+            assertThat(answer.readLine()).contains("101");
+
+            client.shutdownOutput();
+
+            assertThat(CompletableFuture.supplyAsync(() -> answer.lines().count()))
+                    .succeedsWithin(Duration.ofSeconds(20));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "repository.git"})
+    void aSilentServerHoldsNoCanceledBuild(String name) throws Exception {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            server.setSoTimeout(60_000);
+            Files.writeString(
+                    context.resolve("Dockerfile"),
+                    "FROM bb\nADD http://127.0.0.1:" + server.getLocalPort() + "/" + name + " /\n");
+            ProcessBuilder command = new ProcessBuilder(
+                    served.folder.resolve("config/cli-plugins/docker-buildx").toString(), "build", context.toString());
+            command.environment().putAll(docker.environment());
+            Process client = command.start();
+            try (Socket asked = server.accept()) {
+                asked.setSoTimeout(20_000);
+                assertThat(asked.getInputStream().readNBytes(3)).asString().isEqualTo("GET");
+
+                client.toHandle().destroy();
+
+                assertThat(asked.getInputStream().readAllBytes()).asString().contains(name);
+            } finally {
+                client.toHandle().destroy();
+                client.waitFor();
+            }
+            // It follows a build to its end.
+            docker.ok("buildx", "history", "logs");
+        }
+    }
+
+    @Test
+    void aBaseForAnotherPlatformIsPointedOut() throws Exception {
+        docker.ok(
+                "import",
+                "--platform=linux/s390x",
+                served.folder.resolve("root.tar").toString(),
+                "foreign");
+
+        assertThat(build("FROM foreign\n", "--check").out())
+                .contains(
+                        "WARNING: InvalidBaseImagePlatform\n",
+                        "Base image foreign was pulled with platform \"linux/s390x\", expected \"linux/");
     }
 
     /** Searches all that the engine and its containerd have on the disk, and nothing that is mounted there. */

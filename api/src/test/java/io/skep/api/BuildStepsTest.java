@@ -15,14 +15,19 @@ import io.skep.build.Step;
 import io.skep.build.dockerfile.Dockerfile;
 import io.skep.engine.Workbench;
 import io.skep.engine.file.MountedRoot;
+import io.skep.engine.file.Root;
+import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.HostConfig;
 import io.skep.image.oci.Platform;
+import io.skep.linux.LinuxFiles;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -77,13 +82,15 @@ class BuildStepsTest {
                     "step",
                     first.change(
                             Workbench.Tree.EMPTY,
+                            Workbench.Use.SHIPPED,
                             files -> Files.writeString(files.path().resolve("file"), "kept")),
                     "",
                     "");
         }
         try (Workbench second = served.engine.workbench()) {
-            Workbench.Tree tree =
-                    second.recall("step", Workbench.Tree.EMPTY).orElseThrow().tree();
+            Workbench.Tree tree = second.recall("step", Workbench.Tree.EMPTY, Workbench.Use.SHIPPED, "")
+                    .orElseThrow()
+                    .tree();
             served.engine.pruneBuildCache(_ -> true);
             // To remove an image collects all that nothing keeps.
             docker.ok(
@@ -129,6 +136,101 @@ class BuildStepsTest {
                 """);
 
         assertThat(said.lines().filter(line -> line.startsWith("="))).containsExactly("=new new", "=d/four.txt theirs");
+    }
+
+    @Test
+    void copiesOverWhatIsThereAsDockerDoes() throws Exception {
+        Files.setAttribute(context.resolve("a/b"), "unix:mode", 0750);
+        String said = build("""
+                FROM bb AS other
+                RUN mkdir /o && echo latin >/o/$(printf 'a\\377')
+                FROM bb
+                RUN mkdir -p /t/b /s && busybox chown 4:4 /t /t/b /s && busybox chmod 2775 /s && busybox ln -s /not/yet /l
+                COPY a /t
+                COPY --exclude=b --exclude=!b/other a /e
+                COPY --from=other /o /l/
+                WORKDIR /s/w
+                RUN echo =$(busybox stat -c %g /t /t/b /s/w) $(busybox stat -c %a /e/b) $(cat /not/yet/$(printf 'a\\377'))
+                """);
+
+        assertThat(said(said)).containsExactly("=4 0 4 750 latin");
+    }
+
+    @Test
+    void mountsWhereverAndForWhomeverItIsAsked() throws Exception {
+        String said = build("""
+                FROM bb
+                RUN --mount=source=d,target=/a:b,rw=1 --mount=type=TMPFS,target=/t \
+                    --mount=type=cache,id=s,sharing=locked,target=/x --mount=type=cache,id=s,sharing=locked,target=/y \
+                    busybox cp /bin/busybox /t/cat && echo >/a:b/new && /t/cat /a:b/four.txt >/x/f && cat /y/f >/etc/hostname
+                USER 5
+                RUN <<END
+                #!/bin/sh
+                echo =$(cat /etc/hostname) $(busybox hostname) $(busybox ls -d /a:b /.dockerenv 2>/dev/null)
+                END
+                """, "--build-arg", "BUILDKIT_SANDBOX_HOSTNAME=comb");
+
+        assertThat(said(said)).containsExactly("=d/four.txt comb");
+    }
+
+    @Test
+    void aStageIsPackedOnlyWhenAnImageHasIt() throws Exception {
+        String dockerfile = """
+                FROM bb AS tools
+                RUN busybox rm /bin/cat && echo =ran && busybox head -c 3000000 /dev/urandom >/noise
+                FROM bb
+                COPY --from=tools /bin/sh /theirs
+                """;
+        assertThat(said(build(dockerfile))).containsExactly("=ran");
+        assertThat(keptBytes("/noise")).isBetween(3_000_000L, 3_500_000L);
+
+        assertThat(said(build(dockerfile, "--target", "tools", "-t", "tools"))).isEmpty();
+
+        assertThat(keptBytes("/noise")).isBetween(6_000_000L, 6_500_000L);
+        String saved = served.folder.resolve("tools.tar").toString();
+        docker.ok("save", "-o", saved, "tools");
+        served.engine.pruneBuildCache(_ -> true);
+        docker.ok("rmi", "tools");
+        docker.ok("load", "-i", saved);
+        assertThat(docker.ok("run", "--rm", "--network=none", "tools", "sh", "-c", "[ -e /bin/cat ] || wc -c </noise"))
+                .isEqualToIgnoringNewLines("3000000");
+    }
+
+    private long keptBytes(String step) {
+        return served.engine.buildCache().stream()
+                .filter(each -> each.description().contains(step))
+                .mapToLong(Workbench.Kept::sizeBytes)
+                .sum();
+    }
+
+    @Test
+    void aProgramKeepsItsCapabilityFromStageToStage() throws Exception {
+        byte[] bindsLowPorts = HexFormat.of().parseHex("0100000200040000" + "00".repeat(12));
+        Path program = Files.writeString(served.folder.resolve("server"), "");
+        Files.setAttribute(program, "unix:mode", 0755);
+        LinuxFiles.setExtendedAttribute(program, LinuxFiles.CAPABILITY, bindsLowPorts);
+        try (Root root = Root.of(served.folder);
+                Root.Place place = root.place("server", false);
+                OutputStream out = Files.newOutputStream(context.resolve("server.tar"))) {
+            TreeArchive.write(place, "server", _ -> true, out);
+        }
+
+        build("FROM bb AS made\nADD server.tar /\nFROM bb\nCOPY --from=made --chown=5 /server /\n", "-t", "able");
+
+        try (Workbench bench = served.engine.workbench();
+                MountedRoot files = bench.open(bench.tree(served.engine.images().parts("able", "")))) {
+            assertThat(LinuxFiles.extendedAttribute(files.path().resolve("server"), LinuxFiles.CAPABILITY))
+                    .isEqualTo(bindsLowPorts);
+        }
+    }
+
+    @Test
+    void noLabelHidesAContainer() throws Exception {
+        String id =
+                docker.ok("create", "--label", "io.skep.build=x", "bb", "true").strip();
+
+        assertThat(docker.ok("ps", "-aq", "--no-trunc")).contains(id);
+        docker.ok("rm", id);
     }
 
     @Test
@@ -228,7 +330,7 @@ class BuildStepsTest {
                 public void completed(Step step, boolean cached, @Nullable String failure) {}
             };
             Builder.Settings settings =
-                    new Builder.Settings(_ -> true, HostConfig.getDefaultInstance(), null, new SharedSteps());
+                    new Builder.Settings(_ -> true, HostConfig.getDefaultInstance(), null, new SharedSteps(), false);
             Builder.Built built = new Builder(
                             bench,
                             image -> images.tree(image, bench),
@@ -237,7 +339,7 @@ class BuildStepsTest {
                             progress,
                             InstantSource.system())
                     .build(plan);
-            var _ = bench.keep(built.document(), built.files(), List.of("docker.io/library/told:latest"));
+            var _ = bench.keep(built.image(Map.of()), List.of("docker.io/library/told:latest"));
         }
         return said.toString();
     }

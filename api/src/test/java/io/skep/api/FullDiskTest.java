@@ -2,17 +2,20 @@ package io.skep.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A container on a disk that gets full and has room again. */
+/** Containers and builds on a disk that gets full and has room again. */
 @Timeout(120)
 class FullDiskTest {
+    private static final long FREE_BYTES_MIN = 30 << 20;
     private static final String COUNT = "n=0; while true; do n=$((n+1)); echo $n; echo $n >/now; sleep 0.01; done";
 
     @Test
@@ -53,6 +56,40 @@ class FullDiskTest {
                 docker.run("rm", "-f", "bee");
                 run("umount", "-l", disk.toString());
             }
+        }
+    }
+
+    @Test
+    void aBuildOrAContainerGivesTheRoomBack() throws Exception {
+        // Short, for the paths of sockets.
+        Path folder = Files.createTempDirectory(Path.of("/var/tmp"), "");
+        Path disk = Files.createDirectory(folder.resolve("d"));
+        Path context = Files.createDirectory(folder.resolve("context"));
+        run("mkfs.ext4", "-q", "-m0", disk + ".img", "64M");
+        run("mount", "-o", "loop", disk + ".img", disk.toString());
+        try (ServedEngine served = new ServedEngine("/skep-filled-disk-test", new FakeNode(), disk)) {
+            served.importImage();
+            DockerCli docker = new DockerCli(
+                    DockerCli.programs().findFirst().orElseThrow(),
+                    Map.of("DOCKER_HOST", "unix://" + served.socket(), "DOCKER_BUILDKIT", "0"));
+            Files.writeString(context.resolve("Dockerfile"), "FROM bb\nRUN cat /dev/zero >/all\n");
+
+            assertThat(docker.run("build", "--network=none", context.toString()).out())
+                    .contains("No space left");
+            assertThat(served.engine.containers().all()).isEmpty();
+            assertThat(disk.toFile().getUsableSpace()).isGreaterThan(FREE_BYTES_MIN);
+
+            // Each zero takes six bytes in the log.
+            for (String filling : List.of("cat /dev/zero >/all", "head -c 10000000 /dev/zero")) {
+                docker.ok("run", "-d", "--name=full", "--network=none", "bb", "sh", "-c", filling);
+                docker.ok("wait", "full");
+                assertThat(disk.toFile().getUsableSpace()).as(filling).isLessThan(1 << 20);
+                docker.ok("rm", "full");
+                assertThat(disk.toFile().getUsableSpace()).as(filling).isGreaterThan(FREE_BYTES_MIN);
+            }
+        } finally {
+            run("umount", "--lazy", disk.toString());
+            AtomicFiles.deleteTree(folder);
         }
     }
 

@@ -34,7 +34,11 @@ final class ServedEngine implements AutoCloseable {
 
     ServedEngine(String cgroupParent, FakeNode node) throws IOException {
         // Not the temporary folder of JUnit: /tmp may be an overlay, on which no overlay can be made.
-        folder = Files.createTempDirectory(Path.of("/var/tmp"), "skep-api-test");
+        this(cgroupParent, node, Path.of("/var/tmp"));
+    }
+
+    ServedEngine(String cgroupParent, FakeNode node, Path parent) throws IOException {
+        folder = Files.createTempDirectory(parent, "skep-api");
         engine = new Engine(settings(folder, cgroupParent));
         server = new ApiServer(ApiServerTest.engine(folder), node, engine);
         server.listen(new ListenAddress.Unix(socket(), ""));

@@ -1,6 +1,8 @@
 package io.skep.build;
 
+import io.skep.image.oci.Platform;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,4 +12,12 @@ import org.jspecify.annotations.Nullable;
  * @param id the digest of its configuration
  * @param document its configuration as a tree, as images hold it
  */
-public record BaseImage(String name, String id, Map<String, @Nullable Object> document) {}
+public record BaseImage(String name, String id, Map<String, @Nullable Object> document) {
+    /** Returns the platform that the configuration of an image names. */
+    static Platform platform(Map<String, @Nullable Object> document) {
+        return new Platform(
+                Objects.toString(document.get("os"), ""),
+                Objects.toString(document.get("architecture"), ""),
+                Objects.toString(document.get("variant"), ""));
+    }
+}

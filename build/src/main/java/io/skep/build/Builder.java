@@ -14,12 +14,13 @@ import io.skep.engine.record.Config;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.LogConfig;
+import io.skep.image.NewImage;
 import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.Platform;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -31,9 +32,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -51,13 +52,15 @@ public final class Builder {
      * @param usesCache whether steps of earlier builds count in the stage of a name
      * @param host limits and settings for the programs
      * @param others steps that were made elsewhere
+     * @param shipsAll whether the layers that are not in the image leave this engine too
      * @param date that all takes for now, so that the same files make the same image; or null
      */
     public record Settings(
             Predicate<String> usesCache,
             HostConfig host,
             @Nullable Instant date,
-            SharedSteps others) {}
+            SharedSteps others,
+            boolean shipsAll) {}
 
     /**
      * What was built.
@@ -66,6 +69,15 @@ public final class Builder {
      * @param steps that made a layer, for builds elsewhere
      */
     public record Built(Map<String, @Nullable Object> document, Tree files, List<SharedSteps.Made> steps) {
+        /** Returns it as an image whose manifest has these annotations. */
+        public NewImage image(Map<String, String> annotations) {
+            return new NewImage(document, files.layers(), annotations);
+        }
+
+        public Platform platform() {
+            return BaseImage.platform(document);
+        }
+
         /** Returns one with the steps of all, for a cache that serves all of them. */
         public static Built together(List<Built> all) {
             List<ContentDescriptor> layers = new ArrayList<>();
@@ -83,7 +95,8 @@ public final class Builder {
     /** The files after a step, and when they were made. */
     private record Made(Tree tree, String created) {}
 
-    private static final String HOSTNAME = "buildkitsandbox";
+    /** Grows when the same step makes other files than it did, so that no cache keeps the old ones alive. */
+    private static final int REVISION = 2;
 
     private final Workbench bench;
     private final BaseTrees bases;
@@ -99,7 +112,7 @@ public final class Builder {
     private final RemoteFiles remote;
     private final Queue<SharedSteps.Made> steps = new ConcurrentLinkedQueue<>();
     private final Map<String, Path> fetched = new HashMap<>();
-    private final AtomicInteger agentCount = new AtomicInteger();
+    private volatile Set<Step> shipped = Set.of();
 
     /** Returns the files of an image that a plan names. */
     @FunctionalInterface
@@ -118,7 +131,7 @@ public final class Builder {
         this.bench = bench;
         this.bases = bases;
         this.context = context;
-        this.remote = new RemoteFiles(bench, context::secret);
+        this.remote = new RemoteFiles(bench, context);
         this.settings = settings;
         this.progress = progress;
         this.threads = new StepThreads<>(this::work, progress.isSideBySide());
@@ -135,6 +148,10 @@ public final class Builder {
      * @throws BuildException when one fails
      */
     public Built build(Plan plan) throws InterruptedException {
+        shipped = settings.shipsAll() ? plan.steps() : plan.ownSteps();
+        if (!plan.paths(null).isEmpty()) {
+            threads.beside(this::fetchContext);
+        }
         Tree files = threads.finish(plan.result()).tree();
         // In an order that is the same each time.
         return new Built(
@@ -143,6 +160,17 @@ public final class Builder {
                 steps.stream()
                         .sorted(Comparator.comparing(SharedSteps.Made::key))
                         .toList());
+    }
+
+    /** The context travels while the steps before the first COPY are done. */
+    private void fetchContext() {
+        try {
+            var _ = context.folder();
+        } catch (IOException e) {
+            // The step that needs it says so, with its lines.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private Map<String, @Nullable Object> document(Plan plan, Tree files) {
@@ -236,33 +264,40 @@ public final class Builder {
     /** Takes what an earlier build made of the same, or makes it. */
     private Made once(Step step, Tree on, String what, Change change) throws InterruptedException {
         String dated = settings.date() == null ? what : what + "\0date\0" + settings.date();
-        String key = Digests.of((on.chainId() + '\0' + dated).getBytes(StandardCharsets.UTF_8));
+        String key = Digests.of((REVISION + on.chainId() + '\0' + dated).getBytes(StandardCharsets.UTF_8));
         ReentrantLock lock = locks.computeIfAbsent(key, each -> new ReentrantLock());
         lock.lockInterruptibly();
         try {
             return recalled(step, on, key, change);
+        } catch (IOException e) {
+            throw before(step, String.valueOf(e.getMessage()));
         } finally {
             lock.unlock();
         }
+    }
+
+    private Workbench.Use use(Step step) {
+        return shipped.contains(step) ? Workbench.Use.SHIPPED : Workbench.Use.LOCAL;
     }
 
     private boolean usesCache(Step step) {
         return settings.usesCache().test(step.label().stage());
     }
 
-    private Made recalled(Step step, Tree on, String key, Change change) throws InterruptedException {
+    private Made recalled(Step step, Tree on, String key, Change change) throws IOException, InterruptedException {
         if (usesCache(step)) {
-            Optional<Remembered> before = bench.recall(key, on);
+            Optional<Remembered> before =
+                    bench.recall(key, on, use(step), step.label().title());
             if (before.isPresent()) {
                 Remembered found = before.get();
-                steps.add(SharedSteps.Made.of(key, found.tree(), found.created()));
+                share(step, key, found.tree(), found.created());
                 return told(step, () -> new Made(found.tree(), found.created()), true);
             }
             Optional<Remembered> elsewhere = settings.others().find(key, on, bench);
             if (elsewhere.isPresent()) {
                 Remembered found = elsewhere.get();
                 bench.remember(key, found.tree(), found.created(), step.label().title());
-                steps.add(SharedSteps.Made.of(key, found.tree(), found.created()));
+                share(step, key, found.tree(), found.created());
                 return told(step, () -> new Made(found.tree(), found.created()), true);
             }
         }
@@ -272,10 +307,16 @@ public final class Builder {
                     Tree tree = change.make();
                     String created = clock.instant().toString();
                     bench.remember(key, tree, created, step.label().title());
-                    steps.add(SharedSteps.Made.of(key, tree, created));
+                    share(step, key, tree, created);
                     return new Made(tree, created);
                 },
                 false);
+    }
+
+    private void share(Step step, String key, Tree tree, String created) {
+        if (shipped.contains(step)) {
+            steps.add(SharedSteps.Made.of(key, tree, created));
+        }
     }
 
     @FunctionalInterface
@@ -290,30 +331,18 @@ public final class Builder {
                 step,
                 on,
                 "folder\0" + step.path() + '\0' + step.user(),
-                () -> bench.change(on, files -> makeFolder(files, step)));
+                () -> bench.change(on, use(step), files -> makeFolder(files, step)));
     }
 
     private static void makeFolder(MountedRoot files, Step.Folder step) throws IOException {
-        Owner owner = Owner.parse(step.user(), files.root());
-        StringBuilder path = new StringBuilder();
-        for (String part : Root.clean(step.path()).split("/", -1)) {
-            if (part.isEmpty()) {
-                return;
-            }
-            path.append('/').append(part);
-            try {
-                String real = files.root().real(path.toString());
-                if (!Files.isDirectory(files.path().resolve(Root.clean(real)), LinkOption.NOFOLLOW_LINKS)) {
-                    throw new IOException("mkdir " + path + ": not a directory");
-                }
-            } catch (NoSuchFileException e) {
-                try (Root.Place place = files.root().place(path.toString(), false)) {
-                    Files.createDirectory(place.path());
-                    Files.setAttribute(place.path(), "unix:uid", owner.user(), LinkOption.NOFOLLOW_LINKS);
-                    Files.setAttribute(place.path(), "unix:gid", owner.group(), LinkOption.NOFOLLOW_LINKS);
-                    Files.setAttribute(place.path(), "unix:mode", 0755);
-                }
-            }
+        try {
+            var _ = Folders.make(
+                    files.path(),
+                    step.path(),
+                    step.user().isEmpty() ? null : Owner.parse(step.user(), files.root()),
+                    Folders.MODE);
+        } catch (NotDirectoryException e) {
+            throw new IOException("mkdir " + e.getFile() + ": not a directory", e);
         }
     }
 
@@ -327,10 +356,14 @@ public final class Builder {
                 Path folder = step.sources().isEmpty() ? bench.folder() : folder((Step.Files) from);
                 try (Root root = Root.of(folder)) {
                     Sources files = new Sources(folder, root, step.excludes());
+                    KnownDigests.Reading reading = () -> TreeDigest.of(files, files.find(step), false);
+                    Optional<String> version = context.version(folder);
                     return copy(
                             step,
                             on,
-                            TreeDigest.of(files, files.find(step), false),
+                            version.isPresent()
+                                    ? TreeDigest.ofVersion(version.get(), step, false, reading)
+                                    : reading.digest(),
                             copy -> copy.copy(files, files.find(step), step.unpack()));
                 }
             }
@@ -365,7 +398,7 @@ public final class Builder {
             var _ = told(
                     from,
                     () -> {
-                        folder[0] = remote.context(from.address(), "Dockerfile");
+                        folder[0] = remote.context(from.address(), "Dockerfile", false);
                         return new Made(Tree.EMPTY, "");
                     },
                     false);
@@ -410,7 +443,7 @@ public final class Builder {
                 step,
                 on,
                 what,
-                () -> bench.change(on, target -> {
+                () -> bench.change(on, use(step), target -> {
                     TreeCopy copy = new TreeCopy(step, target, fromContext, clock.instant());
                     named.with(copy);
                     for (Part part : parts) {
@@ -453,7 +486,7 @@ public final class Builder {
                 .append(step.folder())
                 .append('\0')
                 .append(step.network());
-        what.append('\0').append(step.script());
+        what.append('\0').append(step.script()).append('\0').append(step.hostname());
         for (Step.Secret secret : step.secrets()) {
             // Whether it is there and what it is makes no other step of it, as with BuildKit.
             what.append("\0\0secret\0")
@@ -466,28 +499,23 @@ public final class Builder {
         for (Step.Agent agent : step.agents()) {
             what.append("\0\0agent\0").append(agent.id()).append('\0').append(agent.target());
         }
-        List<AutoCloseable> open = new ArrayList<>();
-        try {
-            HostConfig.Builder host = settings.host().toBuilder();
-            for (Step.Mount mount : step.mounts()) {
-                what.append("\0\0").append(mount(mount, host, open));
-            }
-            if (step.script() != null) {
-                Path folder = Files.createTempDirectory(bench.folder(), "script");
-                Path file = folder.resolve(Path.of(step.arguments().getLast()).getFileName());
-                Files.writeString(file, step.script());
-                Files.setAttribute(file, "unix:mode", 0755);
-                host.addBinds(folder + ":" + Path.of(step.arguments().getLast()).getParent() + ":ro");
-            }
-            return once(step, on, what.toString(), () -> run(step, on, host.build()));
+        try (RunMounts mounts =
+                new RunMounts(step, bench, context, each -> make(each).tree(), this::folder)) {
+            what.append(mounts.prepare());
+            return once(step, on, what.toString(), () -> {
+                Map<String, String> secrets = mounts.complete(!usesCache(step));
+                return run(
+                        step,
+                        on,
+                        settings.host().toBuilder().mergeFrom(mounts.host()).build(),
+                        secrets);
+            });
         } catch (NoSuchFileException e) {
             throw new BuildException(
                     "\"" + e.getFile() + "\": not found", step.label().lines());
         } catch (IOException e) {
             throw new BuildException(
                     String.valueOf(e.getMessage()), step.label().lines());
-        } finally {
-            close(open);
         }
     }
 
@@ -497,144 +525,15 @@ public final class Builder {
                 .toList();
     }
 
-    private static void close(List<AutoCloseable> open) {
-        for (AutoCloseable each : open.reversed()) {
-            try {
-                each.close();
-            } catch (Exception e) {
-                throw new IllegalStateException("a mount of a build is left: " + e.getMessage(), e);
-            }
-        }
-    }
-
-    /** Makes something ready to be mounted; returns what the step depends on by it. */
-    private String mount(Step.Mount mount, HostConfig.Builder host, List<AutoCloseable> open)
+    private Tree run(Step.Run step, Tree on, HostConfig host, Map<String, String> variables)
             throws IOException, InterruptedException {
-        switch (mount.kind()) {
-            case TMPFS -> host.putTmpfs(mount.target(), mount.sizeBytes() == 0 ? "" : "size=" + mount.sizeBytes());
-            case CACHE -> {
-                // What is in it changes nothing for the cache of steps, and it is taken when the program runs.
-                Step basis = mount.from();
-                return "cache\0" + mount.id() + '\0' + mount.target() + '\0' + mount.source() + '\0'
-                        + (basis == null ? "" : make(basis).tree().chainId());
-            }
-            case BIND -> {
-                Path folder;
-                Root root;
-                Step from = mount.from();
-                if (from == null || from instanceof Step.Files) {
-                    folder = folder((Step.Files) from);
-                    root = Root.of(folder);
-                    open.add(root);
-                } else {
-                    MountedRoot files = bench.open(make(from).tree());
-                    open.add(files);
-                    folder = files.path();
-                    root = files.root();
-                }
-                if (!mount.readOnly()) {
-                    MountedRoot cover = bench.cover(folder);
-                    open.add(cover);
-                    folder = cover.path();
-                    root = cover.root();
-                }
-                Sources files = new Sources(folder, root, List.of());
-                List<Sources.Source> sources = files.find(List.of(mount.source().isEmpty() ? "/" : mount.source()));
-                host.addBinds(sources.getFirst().path() + ":" + mount.target() + (mount.readOnly() ? ":ro" : ""));
-                return mount.target() + '\0' + Digests.name(TreeDigest.of(files, sources, true));
-            }
-        }
-        return mount.target();
-    }
-
-    private Tree run(Step.Run step, Tree on, HostConfig host) throws IOException, InterruptedException {
-        List<AutoCloseable> open = new ArrayList<>();
-        try {
-            HostConfig.Builder all = host.toBuilder();
-            for (Step.Mount mount : step.mounts()) {
-                if (mount.kind() == Step.Mount.Kind.CACHE) {
-                    Step.Access access = mount.access();
-                    Workbench.CacheRequest request = new Workbench.CacheRequest(
-                            mount.id(), mount.sharing(), access.mode(), access.user(), access.group());
-                    Step from = mount.from();
-                    Workbench.CacheFolder folder = from == null
-                            ? bench.cacheFolder(request, !usesCache(step))
-                            : bench.cacheFolder(
-                                    request, !usesCache(step), make(from).tree(), mount.source());
-                    open.add(folder);
-                    all.addBinds(folder.path() + ":" + mount.target() + (mount.readOnly() ? ":ro" : ""));
-                }
-            }
-            Map<String, String> variables = secrets(step, all, open);
-            agents(step, all, open, variables);
-            List<String> environment = new ArrayList<>(step.environment());
-            environment.removeIf(each -> variables.containsKey(each.substring(0, each.indexOf('='))));
-            List<String> further = new ArrayList<>();
-            variables.forEach((name, value) -> further.add(name + "=" + value));
-            return run(step, on, all.build(), environment, further);
-        } finally {
-            close(open);
-        }
-    }
-
-    /** Asks for the secrets of a program and puts them into memory; returns those that are variables. */
-    private Map<String, String> secrets(Step.Run step, HostConfig.Builder host, List<AutoCloseable> open)
-            throws IOException {
-        Map<String, String> variables = new LinkedHashMap<>();
-        if (step.secrets().isEmpty()) {
-            return variables;
-        }
-        MountedRoot memory = bench.memory();
-        open.add(memory);
-        int number = 0;
-        for (Step.Secret secret : step.secrets()) {
-            Optional<byte[]> value = context.secret(secret.id());
-            if (value.isEmpty() && secret.isRequired()) {
-                throw new BuildException("secret " + secret.id() + ": not found", Lines.NONE);
-            }
-            if (!secret.variable().isEmpty()) {
-                variables.put(
-                        secret.variable(),
-                        value.map(bytes -> new String(bytes, StandardCharsets.UTF_8))
-                                .orElse(""));
-            }
-            if (!secret.target().isEmpty() && value.isPresent()) {
-                Path file = memory.path().resolve(Integer.toString(number++));
-                Files.write(file, value.get());
-                Files.setAttribute(file, "unix:uid", secret.access().user());
-                Files.setAttribute(file, "unix:gid", secret.access().group());
-                Files.setAttribute(file, "unix:mode", secret.access().mode());
-                host.addBinds(file + ":" + secret.target() + ":ro");
-            }
-        }
-        return variables;
-    }
-
-    /** Makes sockets for SSH agents; the first is the one that programs find by themselves. */
-    private void agents(Step.Run step, HostConfig.Builder host, List<AutoCloseable> open, Map<String, String> variables)
-            throws IOException {
-        for (Step.Agent agent : step.agents()) {
-            // The path of a socket has little room.
-            Path socket = bench.folder().resolve("a" + agentCount.incrementAndGet());
-            Optional<AutoCloseable> answers = context.agent(agent.id(), socket);
-            if (answers.isPresent()) {
-                open.add(answers.get());
-                Files.setAttribute(socket, "unix:uid", agent.access().user());
-                Files.setAttribute(socket, "unix:gid", agent.access().group());
-                Files.setAttribute(socket, "unix:mode", agent.access().mode());
-                host.addBinds(socket + ":" + agent.target());
-            } else if (agent.isRequired()) {
-                throw new BuildException("unset ssh forward key " + agent.id(), Lines.NONE);
-            }
-            variables.putIfAbsent("SSH_AUTH_SOCK", agent.target());
-        }
-    }
-
-    private Tree run(Step.Run step, Tree on, HostConfig host, List<String> environment, List<String> secrets)
-            throws IOException, InterruptedException {
+        List<String> environment = new ArrayList<>(step.environment());
+        environment.removeIf(each -> variables.containsKey(each.substring(0, each.indexOf('='))));
+        List<String> secrets = new ArrayList<>();
+        variables.forEach((name, value) -> secrets.add(name + "=" + value));
         CreateContainer asked = CreateContainer.newBuilder()
                 .setConfig(Config.newBuilder()
-                        .setHostname(HOSTNAME)
+                        .setHostname(step.hostname())
                         .setUser(step.user())
                         .setWorkingDir(step.folder())
                         .addAllEnv(environment)
@@ -643,7 +542,7 @@ public final class Builder {
                         .setNetworkMode(step.network().equals("default") ? host.getNetworkMode() : step.network())
                         .setLogConfig(LogConfig.newBuilder().setType("none")))
                 .build();
-        Workbench.Ran ran = bench.run(on, asked, secrets, new Output.Listener() {
+        Workbench.Ran ran = bench.run(on, use(step), asked, secrets, new Output.Listener() {
             @Override
             public void bytes(OutputStreamKind stream, byte[] bytes, int length) throws InterruptedException {
                 progress.output(step, stream == OutputStreamKind.STDERR, bytes, length);

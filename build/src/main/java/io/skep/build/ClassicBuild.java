@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +85,7 @@ public final class ClassicBuild {
         try {
             folder = request.remote().isEmpty()
                     ? ContextArchive.unpack(in, bench.folder().resolve("context"))
-                    : new RemoteFiles(bench, id -> Optional.empty()).context(request.remote(), request.dockerfile());
+                    : new RemoteFiles(bench, Logins.NONE).context(request.remote(), request.dockerfile(), false);
             file = Dockerfile.parse(ContextFiles.text(folder, request.dockerfile())
                     .orElseThrow(() -> new EngineException(
                             EngineException.Kind.INTERNAL,
@@ -104,7 +104,7 @@ public final class ClassicBuild {
         try (SharedSteps steps = stepsElsewhere(engine)) {
             built = build(bench, images, folder, plan, steps);
         }
-        String id = bench.keep(built.document(), built.files(), request.names());
+        String id = bench.keep(built.image(Map.of()), request.names());
         tell(id, plan);
     }
 
@@ -133,7 +133,8 @@ public final class ClassicBuild {
                                 _ -> request.useCache(),
                                 request.host(),
                                 request.plan().date(),
-                                steps),
+                                steps,
+                                false),
                         new Told(plan),
                         InstantSource.system())
                 .build(plan);

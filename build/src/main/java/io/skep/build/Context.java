@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /** What a client gives to a build: its files, and its secrets. */
 @FunctionalInterface
-public interface Context {
+public interface Context extends Logins {
     /** Returns the folder they are in; fetches them at the first time. */
     Path folder() throws IOException, InterruptedException;
 
@@ -19,16 +19,8 @@ public interface Context {
         throw new IOException("the client gives no folder " + name);
     }
 
-    /**
-     * Makes a socket behind which an SSH agent of the client's answers until it is closed; none if the client gives
-     * none of that name, or has no way to.
-     */
-    default Optional<AutoCloseable> agent(String id, Path socket) throws IOException {
-        return Optional.empty();
-    }
-
-    /** Returns a secret; none if the client gives none of that name, or has no way to. */
-    default Optional<byte[]> secret(String id) throws IOException {
+    /** Returns a word for what is in one of these folders, which stays the same from build to build while that does. */
+    default Optional<String> version(Path folder) {
         return Optional.empty();
     }
 }

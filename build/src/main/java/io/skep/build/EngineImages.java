@@ -5,6 +5,7 @@ import io.skep.common.EngineException;
 import io.skep.engine.Workbench;
 import io.skep.image.ImageProgress;
 import io.skep.image.Images;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -17,6 +18,7 @@ public final class EngineImages implements BaseImages {
     private final UnaryOperator<String> credentials;
     private final Consumer<ImageProgress> progress;
     private final Map<String, Images.Parts> found = new ConcurrentHashMap<>();
+    private final Map<List<String>, Images.Parts> asked = new ConcurrentHashMap<>();
 
     /**
      * Looks into a store of images.
@@ -35,27 +37,32 @@ public final class EngineImages implements BaseImages {
     @Override
     public BaseImage find(String name, String platform) throws InterruptedException {
         try {
-            if (pull || !isHere(name, platform)) {
-                images.pull(name, platform, credentials.apply(name), progress);
+            // Once, so that all stages begin with the same image.
+            List<String> key = List.of(name, platform);
+            Images.Parts parts = asked.get(key);
+            if (parts == null) {
+                parts = fetch(name, platform);
+                asked.put(key, parts);
+                found.put(parts.id(), parts);
             }
-            Images.Parts parts = images.parts(name, platform);
-            found.put(parts.id(), parts);
             return new BaseImage(parts.name(), parts.id(), parts.document().copy());
         } catch (EngineException e) {
             throw new BuildException(e.text(), Lines.NONE);
         }
     }
 
-    private boolean isHere(String name, String platform) {
-        try {
-            var _ = images.parts(name, platform);
-            return true;
-        } catch (EngineException e) {
-            if (e.kind() != EngineException.Kind.NOT_FOUND) {
-                throw e;
+    private Images.Parts fetch(String name, String platform) throws InterruptedException {
+        if (!pull) {
+            try {
+                return images.parts(name, platform);
+            } catch (EngineException e) {
+                if (e.kind() != EngineException.Kind.NOT_FOUND) {
+                    throw e;
+                }
             }
-            return false;
         }
+        images.pull(name, platform, credentials.apply(name), progress);
+        return images.parts(name, platform);
     }
 
     /** Returns the files of an image that was found. */

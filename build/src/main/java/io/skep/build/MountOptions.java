@@ -28,6 +28,7 @@ final class MountOptions {
             "uid",
             "gid",
             "env");
+    private static final Set<String> SWITCHES = Set.of("readonly", "readwrite", "required");
     private static final Set<String> KINDS = Set.of("bind", "cache", "tmpfs", "secret", "ssh");
 
     private final Map<String, String> values = new LinkedHashMap<>();
@@ -46,10 +47,10 @@ final class MountOptions {
             if (!NAMES.contains(name)) {
                 throw new IllegalArgumentException("unexpected key '" + name + "' in '" + field + "'");
             }
-            if (equals < 0 && !Set.of("readonly", "readwrite", "required").contains(name)) {
+            if (equals < 0 && !SWITCHES.contains(name)) {
                 throw new IllegalArgumentException("invalid field '" + field + "' must be a key=value pair");
             }
-            values.put(name, equals < 0 ? "true" : expand.apply(field.substring(equals + 1)));
+            values.put(name, equals < 0 ? "true" : normal(name, expand.apply(field.substring(equals + 1))));
         }
         if (!KINDS.contains(kind())) {
             throw new IllegalArgumentException("unsupported mount type \"" + kind() + "\"");
@@ -58,6 +59,19 @@ final class MountOptions {
             throw new IllegalArgumentException(
                     "invalid mount config for type \"" + kind() + "\": field Target must not be empty");
         }
+    }
+
+    private static String normal(String name, String value) {
+        String lower = value.toLowerCase(Locale.ROOT);
+        if (!SWITCHES.contains(name)) {
+            return name.equals("type") || name.equals("sharing") ? lower : value;
+        }
+        return switch (lower) {
+            case "1", "t", "true" -> "true";
+            case "0", "f", "false" -> "false";
+            default ->
+                throw new IllegalArgumentException("invalid value for " + name + ": " + value + "; say true or false");
+        };
     }
 
     String kind() {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,13 @@ public record Plan(
         Set<Step> steps = Collections.newSetFromMap(new IdentityHashMap<>());
         collect(result, steps);
         return steps;
+    }
+
+    /** Returns the steps whose layers the image is made of. */
+    Set<Step> ownSteps() {
+        Set<Step> own = Collections.newSetFromMap(new IdentityHashMap<>());
+        history.stream().map(Happening::step).flatMap(Stream::ofNullable).forEach(own::add);
+        return own;
     }
 
     private static void collect(@Nullable Step step, Set<Step> steps) {

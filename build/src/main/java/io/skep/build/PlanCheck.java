@@ -10,6 +10,7 @@ import io.skep.build.dockerfile.Stage;
 import io.skep.build.dockerfile.Suggestion;
 import io.skep.build.dockerfile.Warnings;
 import io.skep.engine.file.Root;
+import io.skep.image.oci.Platform;
 import io.skep.image.oci.Reference;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -75,6 +76,21 @@ public final class PlanCheck {
             return true;
         } catch (IllegalArgumentException e) {
             return false;
+        }
+    }
+
+    void platform(String name, BaseImage image, String wanted, Lines lines) {
+        if (!warnings.counts(Rule.INVALID_BASE_IMAGE_PLATFORM)) {
+            return;
+        }
+        Platform expected = Platform.parse(wanted);
+        Platform found = BaseImage.platform(image.document());
+        if (!found.os().equals(expected.os()) || !found.architecture().equals(expected.architecture())) {
+            warnings.add(
+                    Rule.INVALID_BASE_IMAGE_PLATFORM,
+                    lines,
+                    "Base image " + name + " was pulled with platform \"" + found + "\", expected \"" + expected
+                            + "\" for current build");
         }
     }
 

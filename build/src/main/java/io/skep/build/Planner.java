@@ -169,6 +169,11 @@ public final class Planner {
         return request.arguments().get(name);
     }
 
+    /** Returns an argument that is meant for the builder itself. */
+    Optional<String> option(String name) {
+        return Optional.ofNullable(argument(name)).filter(value -> !value.isEmpty());
+    }
+
     /** Whether an argument names a proxy, which no image remembers. */
     public static boolean isProxy(String name) {
         return PROXIES.contains(name);
@@ -230,7 +235,9 @@ public final class Planner {
         } else if (base.equals(SCRATCH)) {
             plan = StagePlan.ofNothing(this, stage, name, platformOf(platform));
         } else {
-            plan = StagePlan.of(this, stage, name, find(base, platform, stage.lines()));
+            BaseImage image = find(base, platform, stage.lines());
+            check.platform(base, image, platformOf(platform), stage.lines());
+            plan = StagePlan.of(this, stage, name, image);
         }
         plan.follow();
         planned.put(index, plan);
@@ -313,7 +320,7 @@ public final class Planner {
         if (earlier.isPresent()) {
             return stage(earlier.get().index()).files();
         }
-        if (name.matches("\\d{1,4}") || asking.name().equalsIgnoreCase(name)) {
+        if (name.matches("\\d{1,4}") || earlier(name, file.stages().size()).isPresent()) {
             throw new BuildException(
                     "invalid from flag value " + name + ": stage needs to be defined before current stage", lines);
         }

@@ -8,6 +8,7 @@ import io.skep.image.Compression;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.LinuxFiles;
 import java.io.BufferedInputStream;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -38,17 +39,11 @@ public final class RemoteFiles {
     private static final int OUTPUT_BYTES_MAX = 4096;
 
     private final Workbench bench;
-    private final Secrets secrets;
+    private final Logins logins;
 
-    /** Asks a client for a secret, which it may not have. */
-    @FunctionalInterface
-    public interface Secrets {
-        Optional<byte[]> of(String id) throws IOException;
-    }
-
-    public RemoteFiles(Workbench bench, Secrets secrets) {
+    public RemoteFiles(Workbench bench, Logins logins) {
         this.bench = bench;
-        this.secrets = secrets;
+        this.logins = logins;
     }
 
     /** Whether a text is an address that can be fetched. */
@@ -60,13 +55,14 @@ public final class RemoteFiles {
      * Fetches a whole context: a repository, an archive, or a file alone.
      *
      * @param name of the file if it is alone
+     * @param keepsGit whether a repository itself is wanted, too
      * @return the folder with the files
      */
-    public Path context(String address, String name) throws IOException, InterruptedException {
+    public Path context(String address, String name, boolean keepsGit) throws IOException, InterruptedException {
         Remote remote = Remote.of(address)
                 .orElseThrow(() -> new IOException("nothing can be fetched from " + Remote.withoutLogins(address)));
         if (remote.isGit()) {
-            return repository(remote, "", false);
+            return repository(remote, "", keepsGit);
         }
         Path folder = file(remote, "");
         return unpacked(folder.resolve(remote.fileName()), name);
@@ -102,6 +98,10 @@ public final class RemoteFiles {
      * @return the folder it is in, under its own name
      */
     Path file(Remote remote, String checksum) throws IOException, InterruptedException {
+        return Downloads.await(() -> download(remote, checksum));
+    }
+
+    private Path download(Remote remote, String checksum) throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory(bench.folder(), "fetched");
         Path file = folder.resolve(remote.fileName());
         HttpURLConnection connection = open(URI.create(remote.address()));
@@ -167,7 +167,7 @@ public final class RemoteFiles {
     }
 
     private Optional<String> text(String secret) throws IOException {
-        return secrets.of(secret).map(value -> new String(value, StandardCharsets.UTF_8).strip());
+        return logins.secret(secret).map(value -> new String(value, StandardCharsets.UTF_8).strip());
     }
 
     private static String base64(String text) {
@@ -181,13 +181,26 @@ public final class RemoteFiles {
      * @param keepsGit whether the repository itself is wanted, too
      */
     Path repository(Remote remote, String commit, boolean keepsGit) throws IOException, InterruptedException {
+        Map<String, String> environment = environment(remote);
+        Path socket = bench.socket();
+        try (Closeable agent = remote.address().startsWith("http")
+                ? null
+                : logins.agent("default", socket).orElse(null)) {
+            if (agent != null) {
+                environment.put("SSH_AUTH_SOCK", socket.toString());
+            }
+            return checkOut(remote, commit, keepsGit, environment);
+        }
+    }
+
+    private Path checkOut(Remote remote, String commit, boolean keepsGit, Map<String, String> environment)
+            throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory(bench.folder(), "repository");
         Files.setAttribute(folder, "unix:mode", 0755);
         String reference = remote.reference().isEmpty() ? "HEAD" : remote.reference();
         if (reference.startsWith("-") || remote.address().startsWith("-")) {
             throw new IOException("git knows no reference " + reference);
         }
-        Map<String, String> environment = environment(remote);
         git(folder, environment, "init", "--quiet");
         git(folder, environment, "remote", "add", "origin", Remote.withoutLogin(remote.address()));
         String found = "FETCH_HEAD";
@@ -261,11 +274,14 @@ public final class RemoteFiles {
         return special.isPresent() ? special : text(secret);
     }
 
-    private static String git(Path folder, Map<String, String> environment, String... arguments)
+    private String git(Path folder, Map<String, String> environment, String... arguments)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("git", "-C", folder.toString()));
         command.addAll(List.of(arguments));
-        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        // Who reads a pipe cannot be interrupted.
+        Path output = Files.createTempFile(bench.folder(), "git", "");
+        ProcessBuilder builder =
+                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
         builder.environment().putAll(environment);
         Process process;
         try {
@@ -273,12 +289,11 @@ public final class RemoteFiles {
         } catch (IOException e) {
             throw new IOException("git is needed for this, and this node has none: install the package git", e);
         }
-        try {
+        try (InputStream said = Files.newInputStream(output)) {
             process.getOutputStream().close();
-            byte[] said = process.getInputStream().readNBytes(OUTPUT_BYTES_MAX);
-            process.getInputStream().transferTo(OutputStream.nullOutputStream());
-            String text = new String(said, StandardCharsets.UTF_8);
-            if (process.waitFor() != 0) {
+            int status = process.waitFor();
+            String text = new String(said.readNBytes(OUTPUT_BYTES_MAX), StandardCharsets.UTF_8);
+            if (status != 0) {
                 throw new IOException("git " + arguments[0] + " failed: "
                         + Remote.withoutLogins(text).strip());
             }

@@ -4,6 +4,7 @@ import io.skep.engine.Workbench;
 import io.skep.engine.Workbench.Remembered;
 import io.skep.engine.Workbench.Tree;
 import io.skep.image.Images;
+import io.skep.image.NewImage;
 import io.skep.image.RemoteImage;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.Json;
@@ -71,8 +72,9 @@ public final class SharedSteps implements AutoCloseable {
             return Optional.empty();
         }
         try {
-            return Optional.of(
-                    new Remembered(bench.fetch(found.image(), found.layer(), found.diffId(), on), found.created()));
+            return Optional.of(new Remembered(
+                    Downloads.await(() -> bench.fetch(found.image(), found.layer(), found.diffId(), on)),
+                    found.created()));
         } catch (IOException e) {
             LOG.info("a step is done again, as its layer cannot be fetched: {}", e.getMessage());
             return Optional.empty();
@@ -128,7 +130,7 @@ public final class SharedSteps implements AutoCloseable {
         document.put("config", Map.of());
         document.put("rootfs", Map.of("type", "layers", "diff_ids", diffIds));
         tell(document, diffIds, built.steps());
-        images.publish(bench.make(document, List.copyOf(layers.values())), name, login);
+        images.publish(bench.make(new NewImage(document, List.copyOf(layers.values()))), name, login);
     }
 
     @Override

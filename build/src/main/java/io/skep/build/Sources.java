@@ -4,6 +4,7 @@ import io.skep.build.dockerfile.Glob;
 import io.skep.build.dockerfile.PathPatterns;
 import io.skep.engine.file.Root;
 import io.skep.engine.file.TreeArchive.Status;
+import io.skep.linux.FileNames;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -12,10 +13,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The files that a COPY means: found under a root that nobody changes meanwhile, in an order that does not depend on
@@ -127,14 +128,14 @@ final class Sources {
     }
 
     /** Links are followed, but only here: those within a folder stay links. */
-    private Source source(String name) throws IOException {
+    Source source(String name) throws IOException {
         String real;
         try {
             real = Root.clean(root.real(name));
         } catch (NoSuchFileException | NotDirectoryException e) {
             throw new NoSuchFileException("/" + name);
         }
-        Path path = folder.resolve(real);
+        Path path = folder.resolve(FileNames.path(real));
         return new Source(name, path, Status.of(path, LinkOption.NOFOLLOW_LINKS), "", false);
     }
 
@@ -156,7 +157,7 @@ final class Sources {
             return;
         }
         for (Path path : names) {
-            String name = String.valueOf(path.getFileName());
+            String name = FileNames.text(path.getFileName());
             if (!glob.matches(name)) {
                 continue;
             }
@@ -181,7 +182,7 @@ final class Sources {
         try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
             each.forEach(paths::add);
         }
-        paths.sort(Comparator.comparing(Path::toString));
+        paths.sort(null);
         return paths;
     }
 
@@ -197,15 +198,26 @@ final class Sources {
             throw new IOException(parent + " lies more than " + DEPTH_MAX + " folders deep");
         }
         for (Path file : list(folder)) {
-            String path = join(parent, String.valueOf(file.getFileName()));
+            String path = join(parent, FileNames.text(file.getFileName()));
             Status status = Status.of(file, LinkOption.NOFOLLOW_LINKS);
             boolean excluded = excludes.match(path);
             if (!excluded) {
                 visitor.visit(file, path, status);
             }
             if (status.isFolder() && (!excluded || excludes.hasExceptions())) {
-                walk(file, path, depth + 1, visitor);
+                walk(file, path, depth + 1, excluded ? announcing(file, path, status, visitor) : visitor);
             }
         }
+    }
+
+    /** An excluded folder is shown after all, before the first thing in it that is not. */
+    private static Visitor announcing(Path folder, String folderPath, Status folderStatus, Visitor visitor) {
+        AtomicBoolean shown = new AtomicBoolean();
+        return (file, path, status) -> {
+            if (!shown.getAndSet(true)) {
+                visitor.visit(folder, folderPath, folderStatus);
+            }
+            visitor.visit(file, path, status);
+        };
     }
 }

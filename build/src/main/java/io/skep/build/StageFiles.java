@@ -3,17 +3,12 @@ package io.skep.build;
 import io.skep.engine.Workbench;
 import io.skep.engine.file.MountedRoot;
 import java.io.IOException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What one COPY takes from a stage or an image. Layers never change, so they are mounted only for what is not known.
  */
 final class StageFiles implements AutoCloseable {
-    private record Selection(
-            String chainId, List<String> sources, List<String> excludes, boolean parents, boolean owners) {}
-
-    private static final KnownDigests<Selection> KNOWN = new KnownDigests<>(500);
 
     private final Workbench bench;
     private final Workbench.Tree tree;
@@ -35,9 +30,8 @@ final class StageFiles implements AutoCloseable {
 
     byte[] digest() throws IOException {
         boolean owners = step.owner().isEmpty();
-        return KNOWN.of(
-                new Selection(tree.chainId(), step.sources(), step.excludes(), step.parents(), owners),
-                () -> TreeDigest.of(files(), files().find(step), owners));
+        return TreeDigest.ofVersion(
+                tree.chainId(), step, owners, () -> TreeDigest.of(files(), files().find(step), owners));
     }
 
     @Override

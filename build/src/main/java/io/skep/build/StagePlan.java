@@ -237,18 +237,21 @@ final class StagePlan {
                 happened("SHELL " + listed(shell.words()));
             }
             case Command.Workdir workdir -> {
+                String asked = expand(workdir.path(), lines);
                 String path = Path.of("/", image.text("WorkingDir"))
-                        .resolve(expand(workdir.path(), lines))
+                        .resolve(asked)
                         .normalize()
                         .toString();
-                image.put("WorkingDir", path);
+                // An absolute one is kept as it was typed.
+                String shown = asked.startsWith("/") ? asked : path;
+                image.put("WorkingDir", shown);
                 Label label = next(entry.text(), lines);
                 if (path.equals("/")) {
                     // It is always there.
                     happened("WORKDIR /");
                 } else {
                     files = new Step.Folder(files, path, image.text("User"), label);
-                    history.add(new Happening("WORKDIR " + path, files));
+                    history.add(new Happening("WORKDIR " + shown, files));
                 }
             }
             case Command.User user -> {
@@ -441,6 +444,7 @@ final class StagePlan {
                 image.text("User"),
                 image.text("WorkingDir").isEmpty() ? "/" : image.text("WorkingDir"),
                 run.network(),
+                planner.option("BUILDKIT_SANDBOX_HOSTNAME").orElse("buildkitsandbox"),
                 script,
                 List.copyOf(mounts),
                 List.copyOf(secrets),
@@ -476,7 +480,10 @@ final class StagePlan {
                 options.text("source"),
                 from.isEmpty() ? null : planner.from(from, stage, lines),
                 options.isReadOnly(),
-                options.text("id").isEmpty() ? target : options.text("id"),
+                planner.option("BUILDKIT_CACHE_MOUNT_NS")
+                                .map(space -> space + "/")
+                                .orElse("")
+                        + (options.text("id").isEmpty() ? target : options.text("id")),
                 options.sharing(),
                 options.access(0755),
                 options.sizeBytes());

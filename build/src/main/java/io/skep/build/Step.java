@@ -56,6 +56,7 @@ public sealed interface Step {
             String user,
             String folder,
             String network,
+            String hostname,
             @Nullable String script,
             List<Mount> mounts,
             List<Secret> secrets,

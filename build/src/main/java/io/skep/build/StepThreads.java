@@ -22,7 +22,14 @@ final class StepThreads<T> {
     private final IdentityHashMap<Step, CompletableFuture<T>> results = new IdentityHashMap<>();
     private final CompletableFuture<T> outcome = new CompletableFuture<>();
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
-            Thread.ofVirtual().name("build-step-", 0).factory());
+            Thread.ofVirtual().name("build-wait-", 0).factory());
+
+    /**
+     * A step may copy or pack for minutes without a pause. Virtual threads take no turns, so as many such steps as
+     * there are cores would stop the API and the node's heartbeat.
+     */
+    private final ExecutorService workers = Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name("build-step-", 0).factory());
 
     /** Does one step; asks for the results of those before it. */
     @FunctionalInterface
@@ -36,14 +43,21 @@ final class StepThreads<T> {
         this.sideBySide = sideBySide;
     }
 
+    /** Begins something beside the steps, which is given up when they have ended. */
+    void beside(Runnable action) {
+        workers.execute(action);
+    }
+
     /** Does a step and all that it needs. */
     T finish(Step last) throws InterruptedException {
-        try (threads) {
+        try (workers;
+                threads) {
             try {
                 var _ = begin(last).thenAccept(outcome::complete);
                 return await(outcome);
             } finally {
                 threads.shutdownNow();
+                workers.shutdownNow();
             }
         }
     }
@@ -70,21 +84,33 @@ final class StepThreads<T> {
                 return known;
             }
         }
-        threads.execute(() -> {
-            try {
-                if (sideBySide) {
-                    for (Step each : before(step)) {
-                        var _ = begin(each);
-                    }
+        threads.execute(() -> attempt(own, () -> {
+            if (sideBySide) {
+                for (Step each : before(step)) {
+                    var _ = begin(each);
                 }
-                own.complete(work.of(step));
-            } catch (InterruptedException | RuntimeException | Error e) {
-                // First for the build, as those that wait for this step fail by it too.
-                outcome.completeExceptionally(e);
-                own.completeExceptionally(e);
             }
-        });
+            for (Step each : before(step)) {
+                var _ = result(each);
+            }
+            workers.execute(() -> attempt(own, () -> own.complete(work.of(step))));
+        }));
         return own;
+    }
+
+    @FunctionalInterface
+    private interface Action {
+        void run() throws InterruptedException;
+    }
+
+    private void attempt(CompletableFuture<T> own, Action action) {
+        try {
+            action.run();
+        } catch (InterruptedException | RuntimeException | Error e) {
+            // First for the build, as those that wait for this step fail by it too.
+            outcome.completeExceptionally(e);
+            own.completeExceptionally(e);
+        }
     }
 
     private static List<Step> before(Step step) {

@@ -2,36 +2,39 @@ package io.skep.build;
 
 import io.skep.build.Sources.Source;
 import io.skep.engine.file.ContainerUser;
+import io.skep.engine.file.Links;
 import io.skep.engine.file.MountedRoot;
 import io.skep.engine.file.Root;
 import io.skep.engine.file.TreeArchive;
 import io.skep.engine.file.TreeArchive.Status;
 import io.skep.image.Compression;
+import io.skep.linux.FileNames;
+import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxFiles;
+import io.skep.linux.NewFile;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies files into a tree as COPY and ADD do: a folder means what is in it, folders that are there keep what they are,
- * files are replaced, times and permissions stay.
+ * Copies files into a tree as COPY and ADD do: a folder means what is in it, a target folder that is there keeps its
+ * owner and mode, files are replaced, times, permissions and capabilities stay.
  *
  * <p>The tree is mounted for this build alone. The way to the target may lead over links, which are followed under the
  * root of the tree; below it none is.
  */
 final class TreeCopy {
-    private static final int MADE_FOLDER_MODE = 0755;
+
     private static final int MADE_FILE_MODE = 0644;
 
     private record Inode(long fileSystem, long number) {}
@@ -41,9 +44,9 @@ final class TreeCopy {
     private final @Nullable Owner owner;
     private final @Nullable FileMode mode;
     private final Instant now;
+    private final boolean fromContext;
     private final Map<Inode, Path> linked = new HashMap<>();
     private final Map<Path, Instant> times = new HashMap<>();
-    private @Nullable Path lastParent;
 
     /**
      * Takes a tree.
@@ -57,6 +60,7 @@ final class TreeCopy {
                 !step.owner().isEmpty() ? Owner.parse(step.owner(), target.root()) : fromContext ? Owner.ROOT : null;
         this.mode = step.mode().isEmpty() ? null : new FileMode(step.mode());
         this.now = now;
+        this.fromContext = fromContext;
     }
 
     /** @param unpack whether archives are unpacked */
@@ -80,6 +84,9 @@ final class TreeCopy {
     /** Writes the files that stand in the Dockerfile, and ends the copy. */
     void end() throws IOException {
         for (Step.Inline inline : step.inlines()) {
+            if (inline.name().contains("/")) {
+                throw new IOException("the document " + inline.name() + " cannot name a file: leave the slash out");
+            }
             Path to = place(inline.name());
             clear(to);
             Files.write(to, inline.content().getBytes(StandardCharsets.UTF_8));
@@ -97,41 +104,27 @@ final class TreeCopy {
     /** Returns where a file goes: to the target itself, or into it when it is a folder. */
     private Path place(String name) throws IOException {
         String path = step.target();
-        if (path.endsWith("/")) {
-            return folder(path).resolve(name);
+        Path there = path.endsWith("/") ? folder(path) : Links.resolve(target.path(), path);
+        if (Files.isDirectory(there, LinkOption.NOFOLLOW_LINKS)) {
+            return there.resolve(FileNames.path(name));
         }
-        try {
-            Path there = target.path().resolve(Root.clean(target.root().real(path)));
-            if (Files.isDirectory(there, LinkOption.NOFOLLOW_LINKS)) {
-                return there.resolve(name);
-            }
-            return there;
-        } catch (NoSuchFileException e) {
-            int slash = path.lastIndexOf('/');
-            return folder(path.substring(0, slash)).resolve(path.substring(slash + 1));
-        }
+        return folder(inTree(there) + "/..").resolve(there.getFileName());
+    }
+
+    private String inTree(Path place) {
+        return "/" + FileNames.text(target.path().relativize(place));
     }
 
     /** Returns a folder of the tree, which is made if it is not there. */
     private Path folder(String path) throws IOException {
-        String clean = Root.clean(path);
-        if (clean.isEmpty()) {
-            return target.path();
-        }
+        return folder(path, mode != null && mode.isNumber() ? mode.of(0, true) : Folders.MODE);
+    }
+
+    private Path folder(String path, int madeMode) throws IOException {
         try {
-            Path there = target.path().resolve(Root.clean(target.root().real(clean)));
-            if (!Files.isDirectory(there, LinkOption.NOFOLLOW_LINKS)) {
-                throw new IOException("cannot copy to non-directory: /" + clean);
-            }
-            return there;
-        } catch (NoSuchFileException e) {
-            int slash = clean.lastIndexOf('/');
-            Path made = folder(slash < 0 ? "" : clean.substring(0, slash)).resolve(clean.substring(slash + 1));
-            Files.deleteIfExists(made);
-            Files.createDirectory(made);
-            Owner whom = owner == null ? Owner.ROOT : owner;
-            own(made, whom, mode != null && mode.isNumber() ? mode.of(0, true) : MADE_FOLDER_MODE);
-            return made;
+            return Folders.make(target.path(), path, step.owner().isEmpty() ? null : owner, madeMode);
+        } catch (NotDirectoryException e) {
+            throw new IOException("cannot copy to non-directory: " + e.getFile(), e);
         }
     }
 
@@ -160,45 +153,77 @@ final class TreeCopy {
     }
 
     private void put(Path file, Status status, Path to, String path) throws IOException {
-        Path place = to.resolve(path);
+        Path place = to.resolve(FileNames.path(path));
+
         if (!status.isFolder()) {
-            Path parent = place.getParent();
-            if (!Objects.equals(parent, lastParent)) {
-                Files.createDirectories(parent);
-                lastParent = parent;
-            }
             file(file, status, place);
             return;
         }
-        if (Files.isDirectory(place, LinkOption.NOFOLLOW_LINKS)) {
-            return;
-        }
-        if (Files.exists(place, LinkOption.NOFOLLOW_LINKS)) {
-            throw new IOException("cannot copy to non-directory: " + step.target() + "/" + path);
-        }
-        Files.createDirectories(place);
+        requireFolder(place);
         finish(place, status, true);
         times.put(place, status.modified().toInstant());
     }
 
+    private void requireFolder(Path place) throws IOException {
+        Status there = Status.find(place);
+        if (there == null) {
+            Files.createDirectory(place);
+        } else if (!there.isFolder()) {
+            throw new IOException("cannot copy to non-directory: " + inTree(place));
+        }
+    }
+
     private void file(Path from, Status status, Path to) throws IOException {
-        clear(to);
         Inode inode = new Inode(status.fileSystem(), status.inode());
         Path known = status.links() > 1 ? linked.get(inode) : null;
         if (known != null) {
+            clear(to);
             Files.createLink(to, known);
             return;
         }
         if (status.isFile()) {
-            Files.copy(from, to, LinkOption.NOFOLLOW_LINKS);
-        } else if (status.isLink()) {
-            Files.createSymbolicLink(to, Files.readSymbolicLink(from));
+            contents(from, status, to);
         } else {
-            LinuxFiles.makeNode(to, status.mode(), status.major(), status.minor());
+            clear(to);
+            if (status.isLink()) {
+                Files.createSymbolicLink(to, Files.readSymbolicLink(from));
+            } else {
+                LinuxFiles.makeNode(to, status.mode(), status.major(), status.minor());
+            }
+            finish(to, status, false);
         }
-        finish(to, status, false);
         if (status.links() > 1) {
             linked.put(inode, to);
+        }
+    }
+
+    private void contents(Path from, Status status, Path to) throws IOException {
+        int source = LinuxFiles.open(from, LinuxFiles.O_RDONLY | LinuxFiles.O_NOFOLLOW);
+        try (NewFile copy = replace(to)) {
+            copy.copy(source, status.sizeBytes());
+            Owner whom = ownerOf(status);
+            byte[] capability = fromContext ? new byte[0] : LinuxFiles.extendedAttribute(source, LinuxFiles.CAPABILITY);
+            copy.describe(
+                    whom.user(),
+                    whom.group(),
+                    modeOf(status, false),
+                    capability.length == 0 ? Map.of() : Map.of(LinuxFiles.CAPABILITY, capability),
+                    status.modified().toInstant());
+        } finally {
+            LinuxFiles.close(source);
+        }
+    }
+
+    /** Mostly nothing is there, so that is tried before anybody looks. */
+    private static NewFile replace(Path path) throws IOException {
+        try {
+            return new NewFile(path);
+        } catch (LinuxException e) {
+            if (e.number() != LinuxException.EEXIST) {
+                throw e;
+            }
+            clear(path);
+            return new NewFile(path);
         }
     }
 
@@ -213,9 +238,17 @@ final class TreeCopy {
         Files.deleteIfExists(to);
     }
 
+    private Owner ownerOf(Status status) {
+        return owner == null ? new Owner((int) status.uid(), (int) status.gid()) : owner;
+    }
+
+    private int modeOf(Status status, boolean isFolder) {
+        return mode == null ? status.mode() & 07777 : mode.of(status.mode(), isFolder);
+    }
+
     private void finish(Path path, Status status, boolean isFolder) throws IOException {
-        Owner whom = owner == null ? new Owner((int) status.uid(), (int) status.gid()) : owner;
-        int wanted = mode == null ? status.mode() & 07777 : mode.of(status.mode(), isFolder);
+        Owner whom = ownerOf(status);
+        int wanted = modeOf(status, isFolder);
         // A copy mostly has both already.
         Status made = Status.of(path, LinkOption.NOFOLLOW_LINKS);
         if (made.uid() != whom.user() || made.gid() != whom.group() || (made.mode() & 07777) != wanted) {
@@ -234,7 +267,7 @@ final class TreeCopy {
     }
 
     private void unpack(Path archive) throws IOException {
-        Path folder = folder(step.target());
+        Path folder = folder(step.target(), Folders.MODE);
         try (Root root = Root.of(folder);
                 InputStream in = new BufferedInputStream(Compression.unpack(Files.newInputStream(archive)))) {
             // Without --chown the archive says it.

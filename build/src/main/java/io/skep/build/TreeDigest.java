@@ -3,10 +3,11 @@ package io.skep.build;
 import io.skep.build.Sources.Source;
 import io.skep.common.Digests;
 import io.skep.engine.file.TreeArchive.Status;
+import io.skep.linux.FileNames;
+import io.skep.linux.LinuxFiles;
 import io.skep.linux.NativeSha256;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -14,6 +15,7 @@ import java.util.List;
 
 /** Says by one digest what files are: names below what was asked for, permissions, owners, contents, but no times. */
 final class TreeDigest {
+    private static final int EXECUTABLE = 0111;
     private static final int CHUNK_BYTES = 64 << 10;
 
     private static final int LARGE_BYTES = 256 << 10;
@@ -21,6 +23,11 @@ final class TreeDigest {
     // Apart, so that many small files drive no large one out; together they take up to 2 MiB.
     private static final KnownDigests<Version> LARGE = new KnownDigests<>(5000);
     private static final KnownDigests<Version> SMALL = new KnownDigests<>(10_000);
+
+    private static final KnownDigests<Selection> SELECTIONS = new KnownDigests<>(500);
+
+    private record Selection(
+            String version, List<String> sources, List<String> excludes, boolean parents, boolean owners) {}
 
     /** A file, by what the kernel changes with each write. */
     private record Version(long fileSystem, long inode, long sizeBytes, long changedNanos) {}
@@ -44,6 +51,17 @@ final class TreeDigest {
         return all.digest.digest();
     }
 
+    /**
+     * Returns the digest of what a step copies, without a look at the files if it was asked for before.
+     *
+     * @param version is another whenever the files are
+     */
+    static byte[] ofVersion(String version, Step.Copy step, boolean withOwners, KnownDigests.Reading reading)
+            throws IOException {
+        return SELECTIONS.of(
+                new Selection(version, step.sources(), step.excludes(), step.parents(), withOwners), reading);
+    }
+
     private void add(String name, Path file, Status status) throws IOException {
         text(name);
         text(Integer.toOctalString(status.mode()));
@@ -51,18 +69,19 @@ final class TreeDigest {
             text(status.uid() + ":" + status.gid());
         }
         if (status.isLink()) {
-            text(Files.readSymbolicLink(file).toString());
+            text(FileNames.text(Files.readSymbolicLink(file)));
         } else if (status.isFile()) {
             text(Long.toString(status.sizeBytes()));
             Version version =
                     new Version(status.fileSystem(), status.inode(), status.sizeBytes(), status.changedNanos());
-            digest.update((status.sizeBytes() < LARGE_BYTES ? SMALL : LARGE).of(version, () -> contents(file)));
+            digest.update((status.sizeBytes() < LARGE_BYTES ? SMALL : LARGE)
+                    .of(version, () -> contents(file, status.mode())));
         } else {
             text(Long.toString(status.device()));
         }
     }
 
-    private byte[] contents(Path file) throws IOException {
+    private byte[] contents(Path file, int mode) throws IOException {
         MessageDigest own = NativeSha256.find().orElseGet(Digests::sha256);
         try (InputStream in = Files.newInputStream(file)) {
             int length;
@@ -70,11 +89,14 @@ final class TreeDigest {
                 own.update(chunk, 0, length);
             }
         }
+        if ((mode & EXECUTABLE) != 0) {
+            own.update(LinuxFiles.extendedAttribute(file, LinuxFiles.CAPABILITY));
+        }
         return own.digest();
     }
 
     private void text(String text) {
-        digest.update(text.getBytes(StandardCharsets.UTF_8));
+        digest.update(FileNames.bytes(text));
         digest.update((byte) 0);
     }
 }

@@ -301,4 +301,21 @@ final class PlannerTest {
                         BuildException.class, e -> assertThat(e.lines()).isEqualTo(new Lines(2, 2)))
                 .hasMessage(message);
     }
+
+    @Test
+    void aLaterStageIsNotTakenForAnImage() {
+        assertThatThrownBy(() -> plan("FROM bb AS a\nCOPY --from=c /x /x\nFROM bb AS c\nFROM a\n"))
+                .hasMessageContaining("stage needs to be defined before");
+        assertThat(asked).containsExactly("bb");
+    }
+
+    @Test
+    void cacheMountsHaveTheNamespaceThatIsGiven() throws Exception {
+        Plan plan = plan(
+                "FROM bb\nWORKDIR /app/\nRUN --mount=type=cache,id=c,target=c true\n",
+                request("", Map.of("BUILDKIT_CACHE_MOUNT_NS", "shop")));
+
+        assertThat(run(plan.result()).mounts().getFirst().id()).isEqualTo("shop/c");
+        assertThat(config(plan).get("WorkingDir")).isEqualTo("/app/");
+    }
 }

@@ -1,13 +1,10 @@
 package io.skep.containerd;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
 import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.grpc.Status;
-import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.BlockingClientCall;
 import io.skep.common.Digests;
 import io.skep.containerd.content.AbortRequest;
 import io.skep.containerd.content.Info;
@@ -19,14 +16,12 @@ import io.skep.containerd.content.ReadContentRequest;
 import io.skep.containerd.content.ReadContentResponse;
 import io.skep.containerd.content.StatusRequest;
 import io.skep.containerd.content.UpdateRequest;
-import io.skep.containerd.content.WriteAction;
 import io.skep.containerd.content.WriteContentRequest;
-import io.skep.containerd.content.WriteContentResponse;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.security.DigestInputStream;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -40,7 +35,6 @@ import java.util.Optional;
  * what came of an upload that broke off under its reference, so that the next one goes on from there.
  */
 public final class Contents {
-    private static final int CHUNK_BYTES = 1 << 20;
 
     private final Containerd containerd;
 
@@ -113,60 +107,52 @@ public final class Contents {
         if (has(digest)) {
             return;
         }
-        BlockingClientCall<WriteContentRequest, WriteContentResponse> call =
-                containerd.uploads().withInterceptors(lease).write();
-        try {
-            WriteContentRequest upload = WriteContentRequest.newBuilder()
-                    .setRef(reference)
-                    .setTotal(size)
-                    .setExpected(digest)
-                    .build();
-            long end = send(call, upload, in, offset);
-            commit(call, upload.toBuilder().putAllLabels(labels), end);
-            finish(call);
-        } catch (StatusException e) {
-            if (e.getStatus().getCode() == Status.Code.ALREADY_EXISTS) {
-                return;
+        try (Upload upload =
+                new Upload(containerd, lease, named(reference).setTotal(size).setExpected(digest), offset)) {
+            send(in, upload);
+            upload.commit(digest, size, labels);
+        } catch (IOException e) {
+            if (!isRefusal(e, Status.Code.ALREADY_EXISTS)) {
+                throw failure(reference, e);
             }
-            throw failure(digest, reference, e);
-        } finally {
-            call.cancel("the upload is over", null);
         }
     }
 
     /** What was stored. */
     public record Stored(String digest, long size) {}
 
+    /** Makes the bytes of a blob. */
+    @FunctionalInterface
+    public interface Source {
+        /** Writes them, leaves the stream open, and returns the labels of the blob. */
+        Map<String, String> write(OutputStream out) throws IOException;
+    }
+
     /** Takes in a blob whose digest is not known before. */
     public Stored write(String reference, InputStream in, Lease lease) throws IOException, InterruptedException {
-        MessageDigest sha256 = Digests.sha256();
-        BlockingClientCall<WriteContentRequest, WriteContentResponse> call =
-                containerd.uploads().withInterceptors(lease.interceptor()).write();
-        try {
-            WriteContentRequest upload =
-                    WriteContentRequest.newBuilder().setRef(reference).build();
-            long size = send(call, upload, new DigestInputStream(in, sha256), 0);
-            String digest = Digests.name(sha256.digest());
+        return write(reference, Digests.sha256(), lease, out -> {
+            in.transferTo(out);
+            return Map.of();
+        });
+    }
+
+    /** Takes in a blob while it is made. */
+    public Stored write(String reference, MessageDigest sha256, Lease lease, Source source)
+            throws IOException, InterruptedException {
+        try (Upload upload = new Upload(containerd, lease.interceptor(), named(reference), 0)) {
+            Map<String, String> labels = source.write(new DigestOutputStream(upload, sha256));
+            Stored stored = new Stored(Digests.name(sha256.digest()), upload.sizeBytes());
             // A blob that is there already is not the lease's by the upload alone, and may be collected at this moment.
-            lease.keep(digest);
-            try {
-                commit(call, upload.toBuilder().setTotal(size).setExpected(digest), size);
-                finish(call);
-            } catch (StatusException e) {
-                if (e.getStatus().getCode() != Status.Code.ALREADY_EXISTS) {
-                    throw e;
-                }
-            }
-            return new Stored(digest, size);
-        } catch (StatusException e) {
-            throw failure("", reference, e);
-        } finally {
-            call.cancel("the upload is over", null);
+            lease.keep(stored.digest());
+            upload.commit(stored.digest(), stored.size(), labels);
+            return stored;
+        } catch (IOException e) {
+            throw failure(reference, e);
         }
     }
 
     /**
-     * Takes in a part of a blob that is not whole yet.
+     * Takes in a part of a blob that is not whole yet; without bytes too, from then on the upload is known.
      *
      * @param reference names the upload
      * @param offset where the bytes belong; what {@link #uploaded} said
@@ -174,23 +160,12 @@ public final class Contents {
      */
     public long append(String reference, long offset, InputStream in, Lease lease)
             throws IOException, InterruptedException {
-        BlockingClientCall<WriteContentRequest, WriteContentResponse> call =
-                containerd.uploads().withInterceptors(lease.interceptor()).write();
-        try {
-            WriteContentRequest upload =
-                    WriteContentRequest.newBuilder().setRef(reference).build();
-            // Without bytes too: from then on the upload is known.
-            send(call, upload.toBuilder().setAction(WriteAction.STAT).build());
-            try {
-                return send(call, upload, in, offset);
-            } finally {
-                // Cut off, containerd would still have the upload open when the next call about it comes.
-                finish(call);
-            }
-        } catch (StatusException e) {
-            throw failure("", reference, e);
-        } finally {
-            call.cancel("the part is over", null);
+        try (Upload upload = new Upload(containerd, lease.interceptor(), named(reference), offset)) {
+            send(in, upload);
+            upload.pause();
+            return upload.sizeBytes();
+        } catch (IOException e) {
+            throw failure(reference, e);
         }
     }
 
@@ -207,99 +182,42 @@ public final class Contents {
             return;
         }
         long size = uploaded(reference);
-        BlockingClientCall<WriteContentRequest, WriteContentResponse> call =
-                containerd.uploads().withInterceptors(lease.interceptor()).write();
+        try (Upload upload = new Upload(containerd, lease.interceptor(), named(reference), size)) {
+            upload.commit(digest, size, Map.of());
+        } catch (IOException e) {
+            throw failure(reference, e);
+        }
+    }
+
+    private static WriteContentRequest.Builder named(String reference) {
+        return WriteContentRequest.newBuilder().setRef(reference);
+    }
+
+    /** Sends all that there is; what came before the source broke off is kept for the next try. */
+    private static void send(InputStream in, Upload upload) throws IOException {
         try {
-            commit(
-                    call,
-                    WriteContentRequest.newBuilder()
-                            .setRef(reference)
-                            .setTotal(size)
-                            .setExpected(digest),
-                    size);
-            finish(call);
-        } catch (StatusException e) {
-            if (e.getStatus().getCode() != Status.Code.ALREADY_EXISTS) {
-                throw failure(digest, reference, e);
+            in.transferTo(upload);
+        } catch (IOException | RuntimeException e) {
+            if (!(e instanceof Upload.RefusedException)) {
+                upload.pause();
             }
-        } finally {
-            call.cancel("the upload is over", null);
+            throw e;
         }
     }
 
-    /**
-     * Sends all that there is.
-     *
-     * @param upload what each piece says of the whole
-     * @param offset where the bytes belong
-     * @return where they end
-     */
-    private static long send(
-            BlockingClientCall<WriteContentRequest, WriteContentResponse> call,
-            WriteContentRequest upload,
-            InputStream in,
-            long offset)
-            throws IOException, StatusException, InterruptedException {
-        long at = offset;
-        byte[] chunk = new byte[CHUNK_BYTES];
-        int length;
-        while ((length = in.readNBytes(chunk, 0, chunk.length)) > 0) {
-            send(
-                    call,
-                    upload.toBuilder()
-                            .setAction(WriteAction.WRITE)
-                            .setOffset(at)
-                            .setData(ByteString.copyFrom(chunk, 0, length))
-                            .build());
-            at += length;
+    private static boolean isRefusal(IOException e, Status.Code code) {
+        return e instanceof Upload.RefusedException refused && refused.code() == code;
+    }
+
+    private IOException failure(String reference, IOException e) throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException(e.getMessage());
         }
-        return at;
-    }
-
-    private static void commit(
-            BlockingClientCall<WriteContentRequest, WriteContentResponse> call,
-            WriteContentRequest.Builder upload,
-            long offset)
-            throws StatusException, InterruptedException {
-        send(call, upload.setAction(WriteAction.COMMIT).setOffset(offset).build());
-    }
-
-    private static void send(
-            BlockingClientCall<WriteContentRequest, WriteContentResponse> call, WriteContentRequest request)
-            throws StatusException, InterruptedException {
-        if (!call.write(request)) {
-            // The call has ended; reading says why.
-            call.read();
-            throw Status.UNAVAILABLE
-                    .withDescription("containerd ended the upload")
-                    .asException();
-        }
-        if (call.read() == null) {
-            throw Status.UNAVAILABLE
-                    .withDescription("containerd ended the upload")
-                    .asException();
-        }
-    }
-
-    /** Reads to the end: what still comes in would be left behind otherwise, and its memory with it. */
-    private static void finish(BlockingClientCall<WriteContentRequest, WriteContentResponse> call)
-            throws StatusException, InterruptedException {
-        call.halfClose();
-        WriteContentResponse more;
-        do {
-            more = call.read();
-        } while (more != null);
-    }
-
-    private IOException failure(String digest, String reference, StatusException e) {
-        if (e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION) {
+        if (isRefusal(e, Status.Code.FAILED_PRECONDITION)) {
             // What was sent is wrong for good: the next try must begin anew.
             abort(reference);
         }
-        return new IOException(
-                "content " + digest + (digest.isEmpty() ? "" : " ") + "was not stored: "
-                        + e.getStatus().getDescription(),
-                e);
+        return e;
     }
 
     /** Forgets an upload. */

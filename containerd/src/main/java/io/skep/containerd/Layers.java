@@ -21,12 +21,16 @@ import io.skep.containerd.snapshots.UsageResponse;
 import io.skep.containerd.snapshots.ViewSnapshotRequest;
 import io.skep.containerd.types.Descriptor;
 import io.skep.containerd.types.Mount;
+import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The root file systems of containers as stacks of snapshots, one for each layer of an image.
@@ -36,7 +40,11 @@ import java.util.UUID;
  * the image says it holds, and only then given its own.
  */
 public final class Layers {
-    private static final String UNCOMPRESSED = "containerd.io/uncompressed";
+    /** The label of a packed layer that holds its digest without compression. */
+    public static final String UNCOMPRESSED = "containerd.io/uncompressed";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Layers.class);
+    private static final long ROOM_BYTES_MIN = 16 << 20;
     private static final String UPPER = "upperdir=";
     private static final String LOWER = "lowerdir=";
 
@@ -103,10 +111,17 @@ public final class Layers {
             throw new IOException(
                     "the image has " + layers.size() + " layers, but its configuration names " + diffIds.size());
         }
+        String top = chainId(diffIds);
+        if (!top.isEmpty()) {
+            lease.keepSnapshot(snapshotter, top);
+            if (has(top)) {
+                return top;
+            }
+        }
         for (int i = 0; i < layers.size(); i++) {
             unpack(layers.get(i), diffIds, i, lease);
         }
-        return chainId(diffIds);
+        return top;
     }
 
     /**
@@ -166,7 +181,7 @@ public final class Layers {
                     e);
         } finally {
             if (!committed) {
-                remove(key);
+                discard(key);
             }
         }
     }
@@ -331,6 +346,34 @@ public final class Layers {
 
     public String snapshotter() {
         return snapshotter;
+    }
+
+    /** Returns the folder that holds what is written to a snapshot. */
+    public static Path writtenFolder(Mount mount) {
+        return Path.of(mount.getOptionsList().stream()
+                .filter(option -> option.startsWith(UPPER))
+                .map(option -> option.substring(UPPER.length()))
+                .findFirst()
+                .orElseGet(mount::getSource));
+    }
+
+    /**
+     * Removes a snapshot that was prepared for writing, also one that has filled the disk: containerd writes to two
+     * databases before it deletes a file.
+     */
+    public void discard(String key) {
+        Optional<Path> folder = Containerd.found(() -> mounts(key)).map(found -> writtenFolder(found.getFirst()));
+        if (folder.isEmpty()) {
+            return;
+        }
+        if (folder.get().toFile().getUsableSpace() < ROOM_BYTES_MIN) {
+            try {
+                AtomicFiles.deleteTree(folder.get());
+            } catch (IOException e) {
+                LOG.warn("no room can be made by deleting {}: {}", folder.get(), e.getMessage());
+            }
+        }
+        remove(key);
     }
 
     /** Removes a snapshot; one that is gone already is no error. */

@@ -18,7 +18,9 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +50,9 @@ final class CacheFolders {
 
     /** How large each folder was after its last use, so that a build measures only its own. */
     private final Map<Path, Long> sizes = new HashMap<>();
+
+    /** What is in the copies, by the folders of their files. */
+    private final Map<Path, FolderCopy.State> states = new ConcurrentHashMap<>();
 
     CacheFolders(Path root, InstantSource clock, long bytesMax) {
         this.bytesMax = bytesMax;
@@ -101,9 +106,31 @@ final class CacheFolders {
      *
      * @param shown what the folder is to the user
      */
-    Workbench.CacheFolder takeCopy(String shown, String id) throws IOException, InterruptedException {
+    FolderCopy takeCopy(String shown, String id) throws IOException, InterruptedException {
         Workbench.CacheRequest asked = new Workbench.CacheRequest(shown, Workbench.Sharing.PRIVATE, 0755, 0, 0);
-        return takeNamed(COPY + digest(id), asked, false, folder -> {});
+        Workbench.CacheFolder taken = takeNamed(COPY + digest(id), asked, false, folder -> {});
+        Optional<FolderCopy.State> before = Optional.ofNullable(states.remove(taken.path()));
+        return new FolderCopy() {
+            @Override
+            public Path path() {
+                return taken.path();
+            }
+
+            @Override
+            public Optional<State> before() {
+                return before;
+            }
+
+            @Override
+            public void settle(State state) {
+                states.put(path(), state);
+            }
+
+            @Override
+            public void close() throws IOException {
+                taken.close();
+            }
+        };
     }
 
     private static String digest(String id) {
@@ -160,6 +187,7 @@ final class CacheFolders {
         Path gone = root.resolve(UNFINISHED + UUID.randomUUID());
         Files.move(folder, gone, StandardCopyOption.ATOMIC_MOVE);
         sizes.remove(folder);
+        states.remove(folder.resolve("files"));
         AtomicFiles.deleteTree(gone);
     }
 
@@ -200,7 +228,9 @@ final class CacheFolders {
     private long sizeBytes(Path folder) throws IOException {
         Long size = sizes.get(folder);
         if (size == null) {
-            size = Volumes.sizeBytes(folder.resolve("files"));
+            Path files = folder.resolve("files");
+            FolderCopy.State state = states.get(files);
+            size = state == null ? Volumes.sizeBytes(files) : state.sizeBytes();
             sizes.put(folder, size);
         }
         return size;

@@ -212,10 +212,11 @@ public final class Container implements ImageOrigin {
                                             .setTypeUrl("types.containerd.io/opencontainers/runtime-spec/1/Spec")
                                             .setValue(ByteString.copyFromUtf8("{}"))))
                             .build());
-            parts.mounts()
-                    .populate(
-                            made,
-                            new CommonLayer(parts.containerd(), parts.layers()).prepare(made.getId(), image.chainId()));
+            // What a step of a build writes becomes the next layer as it is.
+            List<Mount> rootfs = isOfBuild()
+                    ? parts.layers().prepare(id(), image.chainId())
+                    : new CommonLayer(parts.containerd(), parts.layers()).prepare(id(), image.chainId());
+            parts.mounts().populate(made, rootfs);
             parts.folder().save(made);
         } catch (StatusRuntimeException e) {
             forgetInContainerd();
@@ -231,7 +232,7 @@ public final class Container implements ImageOrigin {
     }
 
     private void forgetInContainerd() {
-        parts.layers().remove(id());
+        parts.layers().discard(id());
         DeleteContainerRequest request =
                 DeleteContainerRequest.newBuilder().setId(id()).build();
         var _ = Containerd.found(() -> parts.containerd().containers().delete(request));
@@ -276,8 +277,10 @@ public final class Container implements ImageOrigin {
                 leftovers.again();
                 leaveNetworks();
                 parts.mounts().release(record, volumes);
-                forgetInContainerd();
+                // The log first: it may be what has filled the disk, and containerd needs room.
                 log.close();
+                parts.folder().deleteAllButRecord(id());
+                forgetInContainerd();
                 parts.folder().delete(id());
             } catch (IOException | RuntimeException e) {
                 change(state -> state.setStatus(ContainerStatus.DEAD).setError(String.valueOf(e.getMessage())));
@@ -385,6 +388,8 @@ public final class Container implements ImageOrigin {
             mounts.addAll(parts.mounts().activate(record));
             // After what the user mounts, which may be all of /etc; but a hosts of the user's own stays.
             network.files().stream()
+                    // To a build it is a file like any other.
+                    .filter(file -> !isOfBuild() || !file.destination().equals("/etc/hostname"))
                     .filter(file ->
                             mounts.stream().noneMatch(each -> each.destination().equals(file.destination())))
                     .toList()
@@ -1613,7 +1618,8 @@ public final class Container implements ImageOrigin {
     }
 
     boolean isOfBuild() {
-        return record.getConfig().containsLabels(Workbench.LABEL);
+        // Anybody can set the label, but only a step has no image.
+        return record.getImageId().isEmpty() && record.getConfig().containsLabels(Workbench.LABEL);
     }
 
     @Override

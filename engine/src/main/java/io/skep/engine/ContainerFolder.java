@@ -72,6 +72,14 @@ final class ContainerFolder implements ContainerRecords {
         AtomicFiles.write(container.resolve(RECORD), record.toByteArray());
     }
 
+    void deleteAllButRecord(String id) throws IOException {
+        try (DirectoryStream<Path> others = Files.newDirectoryStream(of(id), each -> !each.endsWith(RECORD))) {
+            for (Path each : others) {
+                AtomicFiles.deleteTree(each);
+            }
+        }
+    }
+
     /** Deletes the record first, so that a container that is half deleted does not come back. */
     void delete(String id) throws IOException {
         Files.deleteIfExists(of(id).resolve(RECORD));

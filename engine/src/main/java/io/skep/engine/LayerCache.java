@@ -18,6 +18,7 @@ import io.skep.engine.Workbench.Tree;
 import io.skep.image.oci.ContentDescriptor;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,7 @@ import java.util.function.Predicate;
  */
 final class LayerCache {
     private static final int ENTRIES_MAX = 1000;
+    private static final int RECENT_MAX = 200;
     private static final int DESCRIPTION_LENGTH_MAX = 200;
     private static final String PREFIX = "skep-layer-";
     private static final String LABEL = "io.skep/layer.";
@@ -44,6 +46,9 @@ final class LayerCache {
      * to disk for each step.
      */
     private final Map<Lease, Map<String, Tree>> borrowed = new HashMap<>();
+
+    /** The labels of the entries that were used last: containerd reads all leases to find one. */
+    private final LinkedHashMap<String, Map<String, String>> recent = new LinkedHashMap<>(16, 0.75f, true);
 
     LayerCache(Containerd containerd, Layers layers) {
         this.containerd = containerd;
@@ -61,25 +66,41 @@ final class LayerCache {
      * @param lease keeps them until {@link #release}
      */
     synchronized Optional<Remembered> recall(String key, Tree on, Lease lease) {
-        List<io.skep.containerd.leases.Lease> found = containerd
-                .leases()
-                .list(ListRequest.newBuilder()
-                        .addFilters("id==\"" + id(key) + "\"")
-                        .build())
-                .getLeasesList();
-        if (found.isEmpty()) {
+        Map<String, String> labels = labels(id(key));
+        if (labels.isEmpty()) {
             return Optional.empty();
         }
-        Map<String, String> labels = found.getFirst().getLabelsMap();
         ContentDescriptor layer = new ContentDescriptor(
                 labels.getOrDefault(LABEL + "type", ""),
                 labels.getOrDefault(LABEL + "digest", ""),
                 Long.parseLong(labels.getOrDefault(LABEL + "size", "0")));
         Tree tree = on.with(layer, labels.getOrDefault(LABEL + "diff", ""));
         borrowed.computeIfAbsent(lease, _ -> new HashMap<>()).put(id(key), tree);
-        return new Contents(containerd).has(layer.digest()) && layers.has(tree.chainId())
+        return (StepLayers.isLoose(layer) || new Contents(containerd).has(layer.digest())) && layers.has(tree.chainId())
                 ? Optional.of(new Remembered(tree, labels.getOrDefault(LABEL + "created", "")))
                 : Optional.empty();
+    }
+
+    /** Returns what an entry says, which is nothing if there is none. */
+    private Map<String, String> labels(String id) {
+        Map<String, String> known = recent.get(id);
+        if (known != null) {
+            return known;
+        }
+        for (var found : containerd
+                .leases()
+                .list(ListRequest.newBuilder().addFilters("id==\"" + id + "\"").build())
+                .getLeasesList()) {
+            note(id, found.getLabelsMap());
+        }
+        return recent.getOrDefault(id, Map.of());
+    }
+
+    private void note(String id, Map<String, String> labels) {
+        recent.put(id, labels);
+        if (recent.size() > RECENT_MAX) {
+            recent.pollFirstEntry();
+        }
     }
 
     /** Keeps the topmost layer of a tree as what a step made. */
@@ -106,8 +127,11 @@ final class LayerCache {
             forget(id(key));
             var _ = containerd.leases().create(request);
         }
-        keep(key, "content", layer.digest());
+        if (!StepLayers.isLoose(layer)) {
+            keep(key, "content", layer.digest());
+        }
         keep(key, "snapshots/" + layers.snapshotter(), tree.chainId());
+        note(id(key), request.getLabelsMap());
     }
 
     private void keep(String key, String type, String resource) {
@@ -125,6 +149,7 @@ final class LayerCache {
     }
 
     private synchronized void forget(String id) {
+        recent.remove(id);
         borrowed.forEach((lease, trees) -> {
             Tree tree = trees.get(id);
             if (tree != null) {

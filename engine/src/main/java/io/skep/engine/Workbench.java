@@ -1,15 +1,14 @@
 package io.skep.engine;
 
 import io.skep.common.EngineException;
-import io.skep.common.MediaTypes;
 import io.skep.common.OutputStreamKind;
 import io.skep.containerd.Contents;
 import io.skep.containerd.Layers;
 import io.skep.containerd.Lease;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.file.MountedRoot;
-import io.skep.engine.file.PackedLayer;
 import io.skep.engine.file.Root;
+import io.skep.engine.file.RootFiles;
 import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.CreateContainer;
@@ -17,10 +16,12 @@ import io.skep.engine.record.HostConfig;
 import io.skep.image.ImageSource.Image;
 import io.skep.image.ImageStore;
 import io.skep.image.Images;
+import io.skep.image.NewImage;
 import io.skep.image.RemoteImage;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.linux.AtomicFiles;
 import java.io.BufferedInputStream;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -28,8 +29,6 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,6 +43,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,6 +58,7 @@ import org.slf4j.LoggerFactory;
 public final class Workbench implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Workbench.class);
     static final String LABEL = "io.skep.build";
+    private static final List<String> ALWAYS_MOUNTED = List.of("/etc/hosts", "/etc/resolv.conf");
     private static final Duration OUTPUT_PATIENCE = Duration.ofSeconds(10);
 
     private final ContainerParts parts;
@@ -68,10 +69,11 @@ public final class Workbench implements AutoCloseable {
     private final Path mounts;
     private final Path folder;
     private final Lease lease;
+    private final StepLayers made;
     private final Set<String> freshFolders = ConcurrentHashMap.newKeySet();
     private final Map<String, Tree> bases = new ConcurrentHashMap<>();
+    private final AtomicInteger socketCount = new AtomicInteger();
     private volatile boolean remembers;
-    private volatile @Nullable Instant latest;
 
     /**
      * Begins a build.
@@ -97,6 +99,7 @@ public final class Workbench implements AutoCloseable {
         this.mounts = mounts;
         this.folder = Files.createDirectories(folder.resolve(UUID.randomUUID().toString()));
         this.lease = store.lease(purpose(this.folder));
+        this.made = new StepLayers(parts.layers(), new Contents(parts.containerd()), lease, mounts);
     }
 
     private static String purpose(Path folder) {
@@ -107,7 +110,7 @@ public final class Workbench implements AutoCloseable {
     static void clear(Path folder, Path mounts, Containers containers, ImageStore store)
             throws IOException, InterruptedException {
         for (Container each : containers.all()) {
-            if (each.record().getConfig().containsLabels(LABEL)) {
+            if (each.isOfBuild()) {
                 try {
                     containers.remove(each, true, true);
                 } catch (EngineException e) {
@@ -165,6 +168,14 @@ public final class Workbench implements AutoCloseable {
     /** The files after a step of an earlier build, and when they were made. */
     public record Remembered(Tree tree, String created) {}
 
+    /** What a layer is made for. */
+    public enum Use {
+        /** For further steps on this engine alone. */
+        LOCAL,
+        /** For an image, or a cache in a registry. */
+        SHIPPED
+    }
+
     /** Changes files. */
     @FunctionalInterface
     public interface Change {
@@ -173,12 +184,17 @@ public final class Workbench implements AutoCloseable {
 
     /** Makes what is written from now on no younger than this, so that the same work makes the same layers. */
     public void limitTimes(Instant latest) {
-        this.latest = latest;
+        made.limitTimes(latest);
     }
 
     /** Returns a folder of the build's own, which ends with it. */
     public Path folder() {
         return folder;
+    }
+
+    /** Returns a new path for a socket, which has little room for one. */
+    public Path socket() {
+        return folder.resolve("a" + socketCount.incrementAndGet());
     }
 
     /** Opens a connection to fetch something; nothing was sent on it yet. */
@@ -254,11 +270,8 @@ public final class Workbench implements AutoCloseable {
     public record CacheRequest(String id, Sharing sharing, int mode, int user, int group) {}
 
     /** A folder that is kept from build to build, while it is used. */
-    public interface CacheFolder extends AutoCloseable {
+    public interface CacheFolder extends Closeable {
         Path path();
-
-        @Override
-        void close() throws IOException;
     }
 
     /**
@@ -303,71 +316,13 @@ public final class Workbench implements AutoCloseable {
      * @param shown what the folder is to the user
      * @param id of the copy; it is this build's alone
      */
-    public CacheFolder copyFolder(String shown, String id) throws IOException, InterruptedException {
+    public FolderCopy copyFolder(String shown, String id) throws IOException, InterruptedException {
         return cacheFolders.takeCopy(shown, id);
     }
 
     /** Returns the files as they are after a change, which becomes a layer. */
-    public Tree change(Tree on, Change change) throws IOException, InterruptedException {
-        String key = "build-" + UUID.randomUUID();
-        Layers layers = parts.layers();
-        boolean committed = false;
-        try {
-            try (MountedRoot files =
-                    MountedRoot.of(mounts, layers.prepare(key, on.chainId(), lease.interceptor()), false)) {
-                change.make(files);
-            }
-            limitTimes(key);
-            Layers.Change made = pack(key);
-            Tree changed = on.with(descriptor(made), made.diffId());
-            layers.commit(key, changed.chainId(), lease);
-            committed = true;
-            return changed;
-        } finally {
-            if (!committed) {
-                layers.remove(key);
-            }
-        }
-    }
-
-    /** Stores what was written to a snapshot as a layer. */
-    private Layers.Change pack(String key) throws IOException, InterruptedException {
-        Optional<Path> upper = new WrittenFiles(parts.layers().mounts(key)).asLayer();
-        if (upper.isEmpty()) {
-            return parts.layers().change(key, lease.interceptor());
-        }
-        Path file = folder.resolve("layer-" + key);
-        try {
-            PackedLayer layer = PackedLayer.of(upper.get(), file);
-            long sizeBytes = Files.size(file);
-            // One that is there already is not written, and so would not be the lease's.
-            lease.keep(layer.digest());
-            try (InputStream in = Files.newInputStream(file)) {
-                new Contents(parts.containerd())
-                        .write(
-                                key,
-                                layer.digest(),
-                                0,
-                                sizeBytes,
-                                in,
-                                Map.of("containerd.io/uncompressed", layer.diffId()),
-                                lease.interceptor());
-            }
-            return new Layers.Change(layer.digest(), sizeBytes, layer.diffId());
-        } finally {
-            Files.deleteIfExists(file);
-        }
-    }
-
-    private void limitTimes(String key) throws IOException {
-        Instant limit = latest;
-        if (limit != null) {
-            new WrittenFiles(parts.layers().mounts(key)).limitTimes(limit);
-        }
-    }
-
-    private static ContentDescriptor descriptor(Layers.Change change) {
-        return new ContentDescriptor(MediaTypes.OCI_LAYER + "+gzip", change.digest(), change.sizeBytes());
+    public Tree change(Tree on, Use use, Change change) throws IOException, InterruptedException {
+        return made.change(on, use, change);
     }
 
     /**
@@ -384,24 +339,24 @@ public final class Workbench implements AutoCloseable {
      * @param secrets further variables, which are in no record
      * @param listener hears what it writes
      */
-    public Ran run(Tree on, CreateContainer asked, List<String> secrets, Output.Listener listener)
+    public Ran run(Tree on, Use use, CreateContainer asked, List<String> secrets, Output.Listener listener)
             throws IOException, InterruptedException {
         if (secrets.isEmpty()) {
-            return runContainer(on, asked, null, listener);
+            return runContainer(on, use, asked, null, listener);
         }
         try (MountedRoot memory = memory()) {
-            return runContainer(on, asked, new SecretVariables(secrets, memory.path()), listener);
+            return runContainer(on, use, asked, new SecretVariables(secrets, memory.path()), listener);
         }
     }
 
     private Ran runContainer(
-            Tree on, CreateContainer asked, @Nullable SecretVariables secrets, Output.Listener listener)
+            Tree on, Use use, CreateContainer asked, @Nullable SecretVariables secrets, Output.Listener listener)
             throws IOException, InterruptedException {
         CreateContainer marked = asked.toBuilder()
                 .setConfig(asked.getConfig().toBuilder()
                         .putLabels(LABEL, folder.getFileName().toString()))
                 .build();
-        List<String> places = missing(on, asked.getHostConfig());
+
         Container container = containers.create(
                 "",
                 marked,
@@ -415,6 +370,8 @@ public final class Workbench implements AutoCloseable {
             container.tellSecretly(secrets);
         }
         try {
+            List<Mount> snapshot = parts.layers().mounts(container.id());
+            List<String> places = missing(snapshot, asked.getHostConfig());
             CountDownLatch heard = new CountDownLatch(1);
             CompletableFuture<Integer> exit = container.when("next-exit");
             try (Container.Attachment _ = container.attach(new Output.Listener() {
@@ -434,7 +391,7 @@ public final class Workbench implements AutoCloseable {
                 int code = exit.get();
                 // Something that it left behind may hold its output open.
                 var _ = heard.await(OUTPUT_PATIENCE.toSeconds(), TimeUnit.SECONDS);
-                return code == 0 ? new Ran(0, layer(on, container.id(), places)) : new Ran(code, on);
+                return code == 0 ? new Ran(0, made.take(on, use, container.id(), snapshot, places)) : new Ran(code, on);
             } catch (ExecutionException e) {
                 throw new IOException("the program's end is not known: " + e.getCause(), e);
             } catch (IOException | InterruptedException | RuntimeException e) {
@@ -460,60 +417,16 @@ public final class Workbench implements AutoCloseable {
     }
 
     /** Returns the places of mounts that are not there, and will be made; each before the folder it is in. */
-    private List<String> missing(Tree on, HostConfig host) throws IOException {
-        List<String> targets = new ArrayList<>(host.getTmpfsMap().keySet());
-        host.getBindsList().forEach(bind -> targets.add(bind.split(":", -1)[1]));
+    private List<String> missing(List<Mount> snapshot, HostConfig host) throws IOException {
+        List<String> targets = new ArrayList<>(ALWAYS_MOUNTED);
+        targets.addAll(host.getTmpfsMap().keySet());
+        host.getMountsList().forEach(mount -> targets.add(mount.getTarget()));
+        RootFiles files = new RootFiles(snapshot);
         List<String> missing = new ArrayList<>();
-        if (targets.isEmpty()) {
-            return missing;
-        }
-        try (MountedRoot files = open(on)) {
-            for (String target : targets) {
-                String there = Root.clean(target);
-                List<String> names = new ArrayList<>();
-                while (!there.isEmpty() && !exists(files.root(), there)) {
-                    int slash = there.lastIndexOf('/');
-                    names.addFirst(there.substring(slash + 1));
-                    there = there.substring(0, Math.max(0, slash));
-                }
-                // Links on the way are followed.
-                String real = there.isEmpty() ? "" : Root.clean(files.root().real(there)) + "/";
-                for (int count = names.size(); count > 0; count--) {
-                    missing.add(real + String.join("/", names.subList(0, count)));
-                }
-            }
+        for (String target : targets) {
+            missing.addAll(files.missing(target));
         }
         return missing;
-    }
-
-    private static boolean exists(Root root, String path) throws IOException {
-        try {
-            var _ = root.real(path);
-            return true;
-        } catch (NoSuchFileException | NotDirectoryException e) {
-            return false;
-        }
-    }
-
-    /**
-     * Takes what a container changed.
-     *
-     * @param places that were made to mount something over, and are taken away again if they are empty
-     */
-    private Tree layer(Tree on, String containerId, List<String> places) throws IOException, InterruptedException {
-        if (!places.isEmpty()) {
-            new WrittenFiles(parts.layers().mounts(containerId)).removeEmpty(places);
-        }
-        limitTimes(containerId);
-        Layers.Change made = pack(containerId);
-        Tree changed = on.with(descriptor(made), made.diffId());
-        parts.layers()
-                .unpack(
-                        ImageStore.descriptor(descriptor(made)),
-                        changed.diffIds(),
-                        changed.diffIds().size() - 1,
-                        lease);
-        return changed;
     }
 
     /**
@@ -521,9 +434,20 @@ public final class Workbench implements AutoCloseable {
      *
      * @param key digest of all that the step depends on
      * @param on the files before it
+     * @param description of the step, for users
      */
-    public Optional<Remembered> recall(String key, Tree on) {
-        return cache.recall(key, on, lease);
+    public Optional<Remembered> recall(String key, Tree on, Use use, String description)
+            throws IOException, InterruptedException {
+        Optional<Remembered> found = cache.recall(key, on, lease);
+        if (found.isEmpty()
+                || use == Use.LOCAL
+                || !StepLayers.isLoose(found.get().tree().layers().getLast())) {
+            return found;
+        }
+        Optional<Remembered> shipped = made.ship(on, found.get().tree())
+                .map(tree -> new Remembered(tree, found.get().created()));
+        shipped.ifPresent(each -> remember(key, each.tree(), each.created(), description));
+        return shipped;
     }
 
     /**
@@ -569,39 +493,22 @@ public final class Workbench implements AutoCloseable {
     /**
      * Makes an image.
      *
-     * @param document its configuration, as a tree
      * @param names of the image; none for one that is known by its id
      * @return its id
      */
-    public String keep(Map<String, ?> document, Tree tree, List<String> names) throws InterruptedException {
-        return images.keep(document, tree.layers(), names, lease);
+    public String keep(NewImage image, List<String> names) throws InterruptedException {
+        return images.keep(image, names, lease);
     }
 
-    /**
-     * Makes an image that ends with the build.
-     *
-     * @param document its configuration, as a tree
-     * @return its manifest
-     */
-    public ContentDescriptor make(Map<String, ?> document, Tree tree) throws IOException, InterruptedException {
-        return images.make(document, tree.layers(), lease);
+    /** Makes an image that ends with the build, and returns its manifest. */
+    public ContentDescriptor make(NewImage image) throws IOException, InterruptedException {
+        return images.make(image, lease);
     }
 
-    /**
-     * Makes one image of several, each for a platform.
-     *
-     * @param manifests that {@link #make(Map, Tree)} returned
-     * @return the digest of its index
-     */
-    public String keepTogether(List<ContentDescriptor> manifests, List<String> names)
+    /** Makes one image of several, each for a platform, that ends with the build; returns its index. */
+    public ContentDescriptor makeIndex(List<ContentDescriptor> manifests, Map<String, String> annotations)
             throws IOException, InterruptedException {
-        return images.keepTogether(manifests, names, lease);
-    }
-
-    /** As {@link #make(Map, Tree)}, of layers that need not lie on each other. */
-    public ContentDescriptor make(Map<String, ?> document, List<ContentDescriptor> layers)
-            throws IOException, InterruptedException {
-        return images.make(document, layers, lease);
+        return images.makeIndex(manifests, annotations, lease);
     }
 
     @Override

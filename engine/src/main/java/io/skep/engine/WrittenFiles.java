@@ -1,5 +1,6 @@
 package io.skep.engine;
 
+import io.skep.containerd.Layers;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.file.Root;
 import io.skep.linux.LinuxFiles;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * copies nothing up from below.
  */
 final class WrittenFiles {
-    private static final String UPPER = "upperdir=";
 
     private final Path folder;
     private final Mount mount;
@@ -31,11 +31,7 @@ final class WrittenFiles {
     /** @param mounts by which the file system was made */
     WrittenFiles(List<Mount> mounts) {
         mount = mounts.getFirst();
-        folder = Path.of(mount.getOptionsList().stream()
-                .filter(option -> option.startsWith(UPPER))
-                .map(option -> option.substring(UPPER.length()))
-                .findFirst()
-                .orElseGet(mount::getSource));
+        folder = Layers.writtenFolder(mount);
     }
 
     /**

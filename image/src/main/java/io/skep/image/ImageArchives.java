@@ -1,6 +1,5 @@
 package io.skep.image;
 
-import io.skep.common.Digests;
 import io.skep.common.EngineException;
 import io.skep.common.MediaTypes;
 import io.skep.containerd.Contents;
@@ -145,23 +144,28 @@ final class ImageArchives {
     }
 
     /** Makes an image that is gone when a lease ends, and returns its manifest. */
-    ContentDescriptor make(Map<String, ?> configuration, List<ContentDescriptor> layers, Lease lease)
-            throws IOException, InterruptedException {
-        return write(manifest(configuration, layers, lease), lease);
+    ContentDescriptor make(NewImage image, Lease lease) throws IOException, InterruptedException {
+        ImageDocument.Manifest manifest = image.manifest();
+        store.store(manifest.config(), Json.write(image.configuration()), Map.of(), lease);
+        return write(manifest, image.annotations(), lease);
     }
 
     /**
      * Writes an archive of one image.
      *
-     * @param target its manifest
+     * @param target its manifest, or its index
      * @param lists whether readers that do not know the OCI layout find it, too
      */
     void export(ContentDescriptor target, List<Reference> names, boolean lists, OutputStream out) throws IOException {
-        if (!(store.document(target).orElse(null) instanceof ImageDocument.Manifest manifest)) {
+        List<Variant> variants = store.variants(target);
+        if (variants.isEmpty()) {
             throw new IOException("the image " + target.digest() + " is not there any more");
         }
         ImageLayout layout = new ImageLayout(store.contents(), out);
-        layout.image(target, manifest, names);
+        layout.content(target);
+        for (Variant each : variants) {
+            layout.image(each.manifest(), each.document(), names);
+        }
         layout.entry(target, names);
         layout.end(lists);
     }
@@ -465,7 +469,7 @@ final class ImageArchives {
             for (String tag : entry.texts("RepoTags")) {
                 names.add(parsed(tag));
             }
-            loaded.addAll(name(write(manifest, lease), List.of(manifest.config()), names, progress));
+            loaded.addAll(name(write(manifest, Map.of(), lease), List.of(manifest.config()), names, progress));
         }
         return loaded;
     }
@@ -486,10 +490,10 @@ final class ImageArchives {
         return new ContentDescriptor(MediaTypes.OCI_LAYER + packed, stored.digest(), stored.size());
     }
 
-    private ContentDescriptor write(ImageDocument.Manifest manifest, Lease lease)
+    private ContentDescriptor write(ImageDocument.Manifest manifest, Map<String, String> annotations, Lease lease)
             throws IOException, InterruptedException {
-        byte[] bytes = manifest.bytes();
-        ContentDescriptor target = new ContentDescriptor(MediaTypes.OCI_MANIFEST, Digests.of(bytes), bytes.length);
+        byte[] bytes = manifest.bytes(annotations);
+        ContentDescriptor target = ContentDescriptor.of(MediaTypes.OCI_MANIFEST, bytes);
         store.store(target, bytes, manifest, lease);
         return target;
     }
@@ -499,21 +503,17 @@ final class ImageArchives {
      *
      * @param name or none for a dangling image
      */
-    String keep(Map<String, ?> configuration, List<ContentDescriptor> layers, Optional<Reference> name, Lease lease)
-            throws IOException, InterruptedException {
-        ImageDocument.Manifest manifest = manifest(configuration, layers, lease);
-        unpack(manifest, ImageConfig.parse(Json.write(configuration)), lease);
-        ContentDescriptor target = write(manifest, lease);
-        store.name(name.map(Reference::canonical).orElse(ImageStore.DANGLING + target.digest()), target);
+    String keep(NewImage image, Optional<Reference> name, Lease lease) throws IOException, InterruptedException {
+        ImageDocument.Manifest manifest = image.manifest();
+        ContentDescriptor target = ContentDescriptor.of(MediaTypes.OCI_MANIFEST, manifest.bytes(image.annotations()));
+        String kept = name.map(Reference::canonical).orElse(ImageStore.DANGLING + target.digest());
+        if (!store.renew(kept, target)) {
+            byte[] configuration = Json.write(image.configuration());
+            store.store(manifest.config(), configuration, Map.of(), lease);
+            unpack(manifest, ImageConfig.parse(configuration), lease);
+            store.name(kept, write(manifest, image.annotations(), lease));
+        }
         return manifest.config().digest();
-    }
-
-    private ImageDocument.Manifest manifest(Map<String, ?> configuration, List<ContentDescriptor> layers, Lease lease)
-            throws IOException, InterruptedException {
-        byte[] bytes = Json.write(configuration);
-        ContentDescriptor described = new ContentDescriptor(MediaTypes.OCI_CONFIG, Digests.of(bytes), bytes.length);
-        store.store(described, bytes, Map.of(), lease);
-        return new ImageDocument.Manifest(described, layers);
     }
 
     /** Makes an image of an archive of files; returns its id. */
@@ -540,8 +540,9 @@ final class ImageArchives {
             document.put("history", List.of(history));
             document.put("comment", history.get("comment"));
             return keep(
-                    document,
-                    List.of(new ContentDescriptor(MediaTypes.OCI_LAYER, files.digest(), files.size())),
+                    new NewImage(
+                            document,
+                            List.of(new ContentDescriptor(MediaTypes.OCI_LAYER, files.digest(), files.size()))),
                     name,
                     lease);
         } catch (IOException e) {

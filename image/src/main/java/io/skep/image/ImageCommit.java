@@ -65,7 +65,7 @@ final class ImageCommit {
             document.put("rootfs", Map.of("type", "layers", "diff_ids", diffIds));
             document.put("history", history);
             put(document, "comment", wish.comment());
-            return archives.keep(document, layers, wish.name(), lease);
+            return archives.keep(new NewImage(document, layers), wish.name(), lease);
         } catch (IOException e) {
             throw EngineException.internal(
                     "no image can be made of the container " + container.getName() + ": " + e.getMessage(), e);

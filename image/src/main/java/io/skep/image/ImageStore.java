@@ -184,6 +184,22 @@ public final class ImageStore implements ImageSource {
         }
     }
 
+    /** Returns whether a name stands for this already, and dates it anew if so. */
+    boolean renew(String name, ContentDescriptor target) {
+        changes.lock();
+        try {
+            boolean same = name(name)
+                    .filter(each -> each.target().digest().equals(target.digest()))
+                    .isPresent();
+            if (same) {
+                update(record(name, target));
+            }
+            return same;
+        } finally {
+            changes.unlock();
+        }
+    }
+
     /** Gives an image a dangling name if it has none but this one. */
     private void keepWithout(Named losing) {
         List<Variant> held = variants(losing.target());
@@ -199,29 +215,43 @@ public final class ImageStore implements ImageSource {
     }
 
     private boolean hasVariant(ContentDescriptor target, String id) {
+        // Asked of all images in turn; of most it is known without a call that they are others.
+        if (documents.get(target.digest()) instanceof ImageDocument.Manifest known
+                && !known.config().digest().equals(id)) {
+            return false;
+        }
         return variants(target).stream().anyMatch(each -> each.id().equals(id));
     }
 
-    private void put(String name, ContentDescriptor target) {
-        io.skep.containerd.images.Image image = io.skep.containerd.images.Image.newBuilder()
+    private static io.skep.containerd.images.Image record(String name, ContentDescriptor target) {
+        return io.skep.containerd.images.Image.newBuilder()
                 .setName(name)
                 .setTarget(descriptor(target))
                 .build();
+    }
+
+    private void put(String name, ContentDescriptor target) {
         try {
             var _ = containerd
                     .images()
-                    .create(CreateImageRequest.newBuilder().setImage(image).build());
+                    .create(CreateImageRequest.newBuilder()
+                            .setImage(record(name, target))
+                            .build());
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() != Status.Code.ALREADY_EXISTS) {
                 throw e;
             }
-            var _ = containerd
-                    .images()
-                    .update(UpdateImageRequest.newBuilder()
-                            .setImage(image)
-                            .setUpdateMask(FieldMask.newBuilder().addPaths("target"))
-                            .build());
+            update(record(name, target));
         }
+    }
+
+    private void update(io.skep.containerd.images.Image image) {
+        var _ = containerd
+                .images()
+                .update(UpdateImageRequest.newBuilder()
+                        .setImage(image)
+                        .setUpdateMask(FieldMask.newBuilder().addPaths("target"))
+                        .build());
     }
 
     public static Descriptor descriptor(ContentDescriptor content) {
@@ -515,7 +545,7 @@ public final class ImageStore implements ImageSource {
     }
 
     /** Unpacks an image that is not unpacked, as after a change of the snapshotter. */
-    private void unpack(Variant variant) throws IOException {
+    void unpack(Variant variant) throws IOException {
         if (variant.config().diffIds().isEmpty() || layers.has(variant.chainId())) {
             return;
         }

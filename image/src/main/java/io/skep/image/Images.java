@@ -1,6 +1,5 @@
 package io.skep.image;
 
-import io.skep.common.Digests;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.MediaTypes;
@@ -382,9 +381,8 @@ public final class Images {
     public Parts parts(String name, String platform) {
         Found found = store.named(name).orElseGet(() -> store.find(name));
         Variant variant = ImageStore.forPlatform(found, name, platform);
-        // Unpacks it, if that was not done.
-        var _ = store.require(name, platform);
         try {
+            store.unpack(variant);
             return new Parts(
                     variant.id(),
                     Reference.isDigest(name) || variant.id().startsWith("sha256:" + name)
@@ -402,17 +400,15 @@ public final class Images {
     /**
      * Makes an image of layers that are here.
      *
-     * @param document its configuration, as a tree
      * @param names none for an image that is known by its id
      * @param lease holds the layers
      * @return its id
      */
-    public String keep(Map<String, ?> document, List<ContentDescriptor> layers, List<String> names, Lease lease)
-            throws InterruptedException {
+    public String keep(NewImage image, List<String> names, Lease lease) throws InterruptedException {
         List<Reference> references =
                 names.stream().map(name -> reference(name).orLatest()).toList();
         try {
-            String id = archives.keep(document, layers, references.stream().findFirst(), lease);
+            String id = archives.keep(image, references.stream().findFirst(), lease);
             if (references.isEmpty()) {
                 return id;
             }
@@ -429,13 +425,12 @@ public final class Images {
     }
 
     /**
-     * Makes one image of several, each for a platform.
+     * Makes one image of several, each for a platform, which is gone when a lease ends; returns its index.
      *
      * @param manifests of images that are here
-     * @param lease holds them
-     * @return the digest of its index
+     * @param annotations of the index
      */
-    public String keepTogether(List<ContentDescriptor> manifests, List<String> names, Lease lease)
+    public ContentDescriptor makeIndex(List<ContentDescriptor> manifests, Map<String, String> annotations, Lease lease)
             throws IOException, InterruptedException {
         List<ContentDescriptor> described = new ArrayList<>();
         for (ContentDescriptor each : manifests) {
@@ -444,13 +439,18 @@ public final class Images {
                     each.mediaType(),
                     each.digest(),
                     each.size(),
-                    Map.of(),
+                    each.annotations(),
                     Optional.of(variant.config().platform())));
         }
         ImageDocument.Index index = new ImageDocument.Index(described);
-        byte[] bytes = index.bytes();
-        ContentDescriptor target = new ContentDescriptor(MediaTypes.OCI_INDEX, Digests.of(bytes), bytes.length);
+        byte[] bytes = index.bytes(annotations);
+        ContentDescriptor target = ContentDescriptor.of(MediaTypes.OCI_INDEX, bytes);
         store.store(target, bytes, index, lease);
+        return target;
+    }
+
+    /** Keeps an index that was made; without names it is known by its digest. */
+    public void keepIndex(ContentDescriptor target, List<String> names) {
         if (names.isEmpty()) {
             store.name(ImageStore.DANGLING + target.digest(), target);
         }
@@ -458,13 +458,11 @@ public final class Images {
             store.name(reference(name).orLatest().canonical(), target);
             tell("tag", store.find(name), name);
         }
-        return target.digest();
     }
 
     /** Makes an image of layers that are here, which is gone when a lease ends; returns its manifest. */
-    public ContentDescriptor make(Map<String, ?> document, List<ContentDescriptor> layers, Lease lease)
-            throws IOException, InterruptedException {
-        return archives.make(document, layers, lease);
+    public ContentDescriptor make(NewImage image, Lease lease) throws IOException, InterruptedException {
+        return archives.make(image, lease);
     }
 
     /**

@@ -8,6 +8,9 @@ import java.util.Map;
 
 /** Files, and what is mounted on them. Descriptors that are opened here are not passed on to other programs. */
 public final class LinuxFiles {
+    /** The extended attribute that gives a program rights; the only one that images keep. */
+    public static final String CAPABILITY = "security.capability";
+
     public static final int O_RDONLY = 0;
     public static final int O_WRONLY = 1;
     public static final int O_NONBLOCK = 0x800;
@@ -69,6 +72,16 @@ public final class LinuxFiles {
      */
     public static int openUnder(int folder, String path, int flags) throws LinuxException {
         return openUnder(folder, path, flags, 0);
+    }
+
+    static int create(Path path) throws LinuxException {
+        try (NativeCall call = new NativeCall()) {
+            int descriptor = call.call(OPEN, call.pointer(path), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+            if (descriptor < 0) {
+                throw call.failure("create " + path);
+            }
+            return descriptor;
+        }
     }
 
     /** Makes a file that only its owner may use, where there is none, and returns its descriptor for writing. */

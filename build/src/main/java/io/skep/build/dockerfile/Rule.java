@@ -25,6 +25,7 @@ public enum Rule {
     UNDEFINED_ARG_IN_FROM("FROM command must use declared ARGs"),
     UNDEFINED_VAR("Variables should be defined before their use"),
     INVALID_DEFAULT_ARG_IN_FROM("Default value for global ARG results in an empty or invalid base image name"),
+    INVALID_BASE_IMAGE_PLATFORM("Base image platform does not match expected target platform"),
     EXPOSE_PROTO_CASING("Protocol in EXPOSE instruction should be lowercase"),
     EXPOSE_INVALID_FORMAT("IP address and host-port mapping should not be used in EXPOSE instruction. This will"
             + " become an error in a future release"),
@@ -48,10 +49,12 @@ public enum Rule {
         return description;
     }
 
-    /** Returns where more is said of it. */
+    /** Returns where more is said of it; one has no page. */
     public String url() {
-        return "https://docs.docker.com/go/dockerfile/rule/"
-                + name().toLowerCase(Locale.ROOT).replace('_', '-') + "/";
+        return this == INVALID_BASE_IMAGE_PLATFORM
+                ? ""
+                : "https://docs.docker.com/go/dockerfile/rule/"
+                        + name().toLowerCase(Locale.ROOT).replace('_', '-') + "/";
     }
 
     public String title() {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.skep.buildkit.ssh.AgentPiece;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -16,7 +17,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** A socket behind which the SSH agent of a client answers: its keys never leave the client. */
-final class AgentSocket implements AutoCloseable {
+final class AgentSocket implements Closeable {
     private static final int PIECE_BYTES = 32 << 10;
 
     private final ClientSession session;

@@ -104,13 +104,23 @@ final class Caches {
         }
     }
 
+    /** Whether steps are wanted that are not in the image. */
+    boolean takesAll() {
+        return to.stream().anyMatch(Caches::takesAll);
+    }
+
+    private static boolean takesAll(CacheOption cache) {
+        return cache.getType().equals(REGISTRY)
+                && cache.getAttrsOrDefault("mode", "min").equals("max");
+    }
+
     /** Sends the steps to registries. */
     void write(Builder.Built built, Workbench bench, Images images, Exports.Build build, StatusFeed feed)
             throws Exception {
         for (CacheOption each : to) {
             if (each.getType().equals(REGISTRY)) {
                 String name = reference(each.getAttrsOrDefault("ref", ""));
-                boolean all = each.getAttrsOrDefault("mode", "min").equals("max");
+                boolean all = takesAll(each);
                 try {
                     var _ = feed.during("exporting cache to registry", () -> {
                         SharedSteps.send(built, all, bench, images, name, build.login(name));

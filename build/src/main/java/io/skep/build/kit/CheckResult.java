@@ -68,14 +68,14 @@ final class CheckResult {
             Map<String, Object> warning = new LinkedHashMap<>();
             warning.put("ruleName", each.rule().title());
             warning.put("description", each.rule().description());
-            warning.put("url", each.rule().url());
+            String url = each.rule().url();
+            if (!url.isEmpty()) {
+                warning.put("url", url);
+            }
             warning.put("detail", each.detail());
             warning.put("location", place(each.lines()));
             warnings.add(warning);
-            shown.append("\nWARNING: ")
-                    .append(each.rule().title())
-                    .append(" - ")
-                    .append(each.rule().url());
+            shown.append("\nWARNING: ").append(each.rule().title()).append(url.isEmpty() ? "" : " - " + url);
             shown.append('\n').append(each.detail()).append('\n');
             shown.append(name).append(':').append(each.lines().first()).append('\n');
         }

@@ -7,7 +7,9 @@ import io.skep.build.RemoteFiles;
 import io.skep.build.Step;
 import io.skep.build.dockerfile.IgnoreFile;
 import io.skep.common.EngineException;
+import io.skep.engine.FolderCopy;
 import io.skep.engine.Workbench;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,11 +19,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the client of a build gives: its Dockerfile, its secrets, and its folders, which come when a step first needs
- * one of their files, and only what some step needs.
+ * What the client of a build gives: its Dockerfile, its secrets, and its folders, of which only that comes which some
+ * step needs.
  *
  * <p>A copy of each folder is kept, so that only what has changed comes the next time.
  */
@@ -40,9 +43,16 @@ final class ClientFiles implements Context, AutoCloseable {
     /** Where the context is fetched from; empty for a folder of the client's. */
     private final String address;
 
+    private final boolean keepsGit;
+
     private final Map<String, Path> folders = new HashMap<>();
     private final List<Workbench.CacheFolder> kept = new ArrayList<>();
+    private final Map<Path, String> versions = new ConcurrentHashMap<>();
     private List<String> ignored = List.of();
+
+    /** Why the context did not come; it is not asked for again by each step. */
+    private @Nullable IOException failure;
+
     private volatile List<Plan> plans = List.of();
 
     /** How the client is called. */
@@ -52,12 +62,13 @@ final class ClientFiles implements Context, AutoCloseable {
     }
 
     /** @param address where the context is fetched from; empty for a folder of the client's */
-    ClientFiles(Client client, StatusFeed feed, Workbench bench, String address) {
+    ClientFiles(Client client, StatusFeed feed, Workbench bench, String address, boolean keepsGit) {
+        this.keepsGit = keepsGit;
         this.client = client;
         this.feed = feed;
         this.bench = bench;
         this.address = address;
-        this.remote = new RemoteFiles(bench, this::secret);
+        this.remote = new RemoteFiles(bench, this);
     }
 
     /**
@@ -76,7 +87,8 @@ final class ClientFiles implements Context, AutoCloseable {
                     .receive(
                             place.isEmpty() ? "dockerfile" : place,
                             Map.of("followpaths", List.of(name, name + ".dockerignore", "dockerfile")),
-                            folder);
+                            folder,
+                            Optional.empty());
         }
         Optional<String> text = ContextFiles.text(folder, name);
         if (text.isEmpty() && name.equals("Dockerfile")) {
@@ -99,7 +111,7 @@ final class ClientFiles implements Context, AutoCloseable {
 
     private List<String> ignored(String place) throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory(bench.folder(), "ignore");
-        client.session().receive(place, Map.of("followpaths", List.of(".dockerignore")), folder);
+        client.session().receive(place, Map.of("followpaths", List.of(".dockerignore")), folder, Optional.empty());
         return ContextFiles.text(folder, ".dockerignore")
                 .map(IgnoreFile::patterns)
                 .orElse(List.of());
@@ -112,7 +124,7 @@ final class ClientFiles implements Context, AutoCloseable {
             Path file = Files.createLink(bench.folder().resolve("unpacking"), input);
             return remote.unpacked(file, dockerfile);
         }
-        return feed.during("[internal] load remote build context", () -> remote.context(address, dockerfile));
+        return feed.during("[internal] load remote build context", () -> remote.context(address, dockerfile, keepsGit));
     }
 
     /**
@@ -128,7 +140,7 @@ final class ClientFiles implements Context, AutoCloseable {
     }
 
     @Override
-    public Optional<AutoCloseable> agent(String id, Path socket) throws IOException {
+    public Optional<Closeable> agent(String id, Path socket) throws IOException {
         try {
             ClientSession session = client.session();
             return session.hasAgent(id) ? Optional.of(new AgentSocket(session, id, socket)) : Optional.empty();
@@ -150,14 +162,27 @@ final class ClientFiles implements Context, AutoCloseable {
 
     @Override
     public synchronized Path folder() throws IOException, InterruptedException {
-        Path known = folders.get(CONTEXT);
-        return known == null ? receive("[internal] load build context", CONTEXT, ignored, null) : known;
+        if (failure != null) {
+            throw failure;
+        }
+        try {
+            Path known = folders.get(CONTEXT);
+            return known == null ? receive("[internal] load build context", CONTEXT, ignored, null) : known;
+        } catch (IOException e) {
+            failure = e;
+            throw e;
+        }
     }
 
     @Override
     public synchronized Path folder(Step.Files files, String name) throws IOException, InterruptedException {
         Path known = folders.get(name);
         return known == null ? receive(files.label().title(), name, ignored(name), files) : known;
+    }
+
+    @Override
+    public Optional<String> version(Path folder) {
+        return Optional.ofNullable(versions.get(folder));
     }
 
     private Path receive(String title, String place, List<String> excluded, Step.@Nullable Files files)
@@ -175,20 +200,20 @@ final class ClientFiles implements Context, AutoCloseable {
             patterns.put("followpaths", needed);
         }
         ClientSession session = client.session();
-        Path folder;
-        if (session.sharedKey().isEmpty()) {
-            folder = Files.createTempDirectory(bench.folder(), CONTEXT);
-        } else {
-            Workbench.CacheFolder copy =
-                    bench.copyFolder(place, String.join("\0", session.sharedKey(), place, patterns.toString()));
-            kept.add(copy);
-            folder = copy.path();
-        }
+        Optional<FolderCopy> copy = session.sharedKey().isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        bench.copyFolder(place, String.join("\0", session.sharedKey(), place, patterns.toString())));
+        copy.ifPresent(kept::add);
+        Path folder = copy.isPresent() ? copy.get().path() : Files.createTempDirectory(bench.folder(), CONTEXT);
         try {
             feed.during(title, () -> {
-                long bytes = session.receive(place, patterns, folder);
-                feed.done(title, "transferring " + place + ":", bytes);
-                return bytes;
+                FileReceiver.Received received =
+                        session.receive(place, patterns, folder, copy.flatMap(FolderCopy::before));
+                copy.ifPresent(each -> each.settle(received.state()));
+                versions.put(folder, received.state().version());
+                feed.done(title, "transferring " + place + ":", received.bytes());
+                return received;
             });
         } catch (IOException | InterruptedException | RuntimeException e) {
             throw e;

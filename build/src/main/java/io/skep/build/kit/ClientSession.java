@@ -31,6 +31,7 @@ import io.skep.buildkit.ssh.CheckAgentRequest;
 import io.skep.buildkit.ssh.SSHGrpc;
 import io.skep.buildkit.upload.UploadGrpc;
 import io.skep.buildkit.upload.UploadedPiece;
+import io.skep.engine.FolderCopy;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -87,9 +88,10 @@ final class ClientSession implements AutoCloseable {
      *
      * @param place of the client's, such as context
      * @param options followpaths or exclude-patterns
-     * @return the bytes that came
+     * @param before what is in the folder, if that is known
      */
-    long receive(String place, Map<String, List<String>> options, Path folder)
+    FileReceiver.Received receive(
+            String place, Map<String, List<String>> options, Path folder, Optional<FolderCopy.State> before)
             throws IOException, InterruptedException {
         Metadata headers = new Metadata();
         headers.put(key("dir-name"), place);
@@ -103,7 +105,7 @@ final class ClientSession implements AutoCloseable {
             }
         });
         try (PacketCall call = new PacketCall(channel, headers)) {
-            return new FileReceiver(call, folder).receive();
+            return new FileReceiver(call, folder).receive(before);
         } catch (StatusException e) {
             throw new IOException(
                     e.getStatus().getDescription() == null

@@ -20,6 +20,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -28,6 +29,7 @@ import java.util.Set;
  */
 final class Exports {
     private static final String TO_IMAGE = "exporting to image";
+    private static final String SPLIT = "platform-split";
     private static final String DIGEST = "containerimage.digest";
     private static final String CONFIG_DIGEST = "containerimage.config.digest";
     static final String DESCRIPTOR = "containerimage.descriptor";
@@ -47,20 +49,23 @@ final class Exports {
             "rewrite-timestamp",
             "oci-mediatypes",
             "oci-artifact",
-            "platform-split",
+            SPLIT,
             "source-date-epoch",
             "dangling-name-prefix",
             "name-canonical");
 
     private final List<Exporter> wanted;
+    private final boolean asSeveral;
 
     /**
      * Reads what is wanted.
      *
      * @param forBoards whether other boards ask, not users
+     * @param asSeveral whether the result for one platform has the form of that for several
      * @throws EngineException when one of them is not known, by its name
      */
-    Exports(List<Exporter> wanted, boolean forBoards) {
+    Exports(List<Exporter> wanted, boolean forBoards, boolean asSeveral) {
+        this.asSeveral = asSeveral;
         this.wanted = wanted;
         if (forBoards && wanted.size() == 1 && wanted.getFirst().getType().equals(BOARD)) {
             return;
@@ -75,7 +80,9 @@ final class Exports {
                             + "\" could not be found: there are image, local, tar, oci and docker");
             }
             each.getAttrsMap().forEach((name, value) -> {
-                boolean usual = KNOWN.contains(name) || (name.equals("compression") && value.equals("gzip"));
+                boolean usual = KNOWN.contains(name)
+                        || Annotations.isOne(name)
+                        || (name.equals("compression") && value.equals("gzip"));
                 if (!usual || (name.equals("tar") && value.equals("false"))) {
                     throw EngineException.invalid("the option " + name + "=" + value + " of the exporter "
                             + each.getType() + " is not there: leave it out");
@@ -103,38 +110,18 @@ final class Exports {
         }
     }
 
-    /** @throws EngineException when something else is wanted than images, which several platforms can share */
-    void requireImages() {
+    /** @throws EngineException when something is wanted that has room for one platform only */
+    void requireRoomForSeveral() {
         for (Exporter each : wanted) {
-            if (!each.getType().equals("moby") && !each.getType().equals("image")) {
-                throw EngineException.invalid("the exporter " + each.getType()
-                        + " takes one platform at a time: build for each by itself, or make an image of all");
+            if (each.getType().equals("docker")) {
+                throw EngineException.invalid(
+                        "the exporter docker takes one platform at a time: use type=oci, or build for each by itself");
+            }
+            if (each.getAttrsOrDefault(SPLIT, "").equals("false")) {
+                throw EngineException.invalid(
+                        SPLIT + "=false is not there for several platforms: leave it out, and each gets a folder");
             }
         }
-    }
-
-    /** Makes one image of what was built for several platforms; returns what the client is told of it. */
-    Map<String, String> together(List<Builder.Built> all, Workbench bench, Images images, Build build, StatusFeed feed)
-            throws Exception {
-        Map<String, String> told = new LinkedHashMap<>();
-        for (Exporter each : wanted) {
-            told.putAll(feed.during(TO_IMAGE, () -> {
-                List<String> names = names(each);
-                boolean pushed = isPushed(each, names);
-                List<ContentDescriptor> manifests = new ArrayList<>();
-                for (Builder.Built built : all) {
-                    manifests.add(bench.make(built.document(), built.files()));
-                }
-                String digest = bench.keepTogether(manifests, names);
-                if (pushed) {
-                    push(names, images, build);
-                }
-                return names.isEmpty()
-                        ? Map.of(DIGEST, digest)
-                        : Map.of(DIGEST, digest, "image.name", String.join(",", names));
-            }));
-        }
-        return told;
     }
 
     private static boolean isPushed(Exporter exporter, List<String> names) {
@@ -151,8 +138,8 @@ final class Exports {
         }
     }
 
-    /** Makes all of them; returns what the client is told of them. */
-    Map<String, String> make(Builder.Built built, Workbench bench, Images images, Build build, StatusFeed feed)
+    /** Makes all of them of what was built for each platform; returns what the client is told of them. */
+    Map<String, String> make(List<Builder.Built> all, Workbench bench, Images images, Build build, StatusFeed feed)
             throws Exception {
         Map<String, String> told = new LinkedHashMap<>();
         for (int i = 0; i < wanted.size(); i++) {
@@ -161,34 +148,81 @@ final class Exports {
             switch (each.getType()) {
                 case "local" ->
                     feed.during("exporting to client directory", () -> {
-                        try (MountedRoot files = bench.open(built.files())) {
+                        try (MountedRoot files = open(each, all, bench)) {
                             build.session().send(number, files.path());
                         }
                         return number;
                     });
                 case "tar" ->
                     feed.during("exporting to client tarball", () -> {
-                        build.session().send(number, Map.of(), out -> archive(built, bench, out));
+                        build.session().send(number, Map.of(), out -> archive(each, all, bench, out));
                         return number;
                     });
                 case BOARD ->
                     feed.during("[internal] send the image to the node that asked", () -> {
-                        ContentDescriptor image = bench.make(built.document(), built.files());
+                        ContentDescriptor image = assemble(each, all, bench);
                         build.session().send(number, Map.of(DESCRIPTOR, described(image)), out -> {});
                         return number;
                     });
                 case "oci", "docker" ->
                     told.putAll(feed.during(
                             "exporting to " + each.getType() + " image format",
-                            () -> layout(number, names(each), built, bench, images, build)));
-                default -> told.putAll(feed.during(TO_IMAGE, () -> image(each, built, bench, images, build, feed)));
+                            () -> layout(number, each, all, bench, images, build)));
+                default ->
+                    told.putAll(feed.during(
+                            TO_IMAGE,
+                            () -> hasIndex(each, all)
+                                    ? index(each, all, bench, images, build)
+                                    : image(each, all.getFirst(), bench, images, build, feed)));
             }
         }
         return told;
     }
 
-    private static void archive(Builder.Built built, Workbench bench, OutputStream out) throws IOException {
-        try (MountedRoot files = bench.open(built.files());
+    /** Mounts the files; those of several platforms each in a folder such as linux_arm64. */
+    private MountedRoot open(Exporter exporter, List<Builder.Built> all, Workbench bench) throws IOException {
+        if (all.size() == 1
+                && !asSeveral
+                && !exporter.getAttrsOrDefault(SPLIT, "").equals("true")) {
+            return bench.open(all.getFirst().files());
+        }
+        MountedRoot together = bench.memory();
+        try {
+            for (Builder.Built each : all) {
+                try (MountedRoot files = bench.open(each.files())) {
+                    together.bind(files.path(), each.platform().toString().replace('/', '_'), true);
+                }
+            }
+            return together;
+        } catch (IOException | RuntimeException e) {
+            together.close();
+            throw e;
+        }
+    }
+
+    private boolean hasIndex(Exporter exporter, List<Builder.Built> all) {
+        return all.size() > 1 || asSeveral || new Annotations(exporter.getAttrsMap()).needIndex();
+    }
+
+    /** Makes the manifest, or the manifests and their index. */
+    private ContentDescriptor assemble(Exporter exporter, List<Builder.Built> all, Workbench bench)
+            throws IOException, InterruptedException {
+        Annotations annotations = new Annotations(exporter.getAttrsMap());
+        List<ContentDescriptor> manifests = new ArrayList<>();
+        for (Builder.Built each : all) {
+            ContentDescriptor made = bench.make(each.image(annotations.ofManifest(each.platform())));
+            manifests.add(new ContentDescriptor(
+                    made.mediaType(),
+                    made.digest(),
+                    made.size(),
+                    annotations.ofEntry(each.platform()),
+                    Optional.empty()));
+        }
+        return hasIndex(exporter, all) ? bench.makeIndex(manifests, annotations.ofIndex()) : manifests.getFirst();
+    }
+
+    private void archive(Exporter each, List<Builder.Built> all, Workbench bench, OutputStream out) throws IOException {
+        try (MountedRoot files = open(each, all, bench);
                 Root.Place place = files.root().place("", true)) {
             TreeArchive.write(place, "", fileSystem -> true, out);
         }
@@ -199,16 +233,34 @@ final class Exports {
     }
 
     private Map<String, String> layout(
-            int number, List<String> names, Builder.Built built, Workbench bench, Images images, Build build)
+            int number, Exporter exporter, List<Builder.Built> all, Workbench bench, Images images, Build build)
             throws IOException, InterruptedException {
-        boolean lists = wanted.get(number).getType().equals("docker");
-        ContentDescriptor image = bench.make(built.document(), built.files());
+        boolean lists = exporter.getType().equals("docker");
+        List<String> names = names(exporter);
+        ContentDescriptor image = assemble(exporter, all, bench);
         Map<String, String> told = new LinkedHashMap<>();
         told.put(DIGEST, image.digest());
-        told.put(CONFIG_DIGEST, Digests.of(Json.write(built.document())));
+        if (!hasIndex(exporter, all)) {
+            told.put(CONFIG_DIGEST, Digests.of(Json.write(all.getFirst().document())));
+        }
         told.put(DESCRIPTOR, described(image));
         build.session().send(number, told, out -> images.export(image, names, lists, out));
         return told;
+    }
+
+    private Map<String, String> index(
+            Exporter exporter, List<Builder.Built> all, Workbench bench, Images images, Build build)
+            throws IOException, InterruptedException {
+        List<String> names = names(exporter);
+        boolean pushed = isPushed(exporter, names);
+        ContentDescriptor index = assemble(exporter, all, bench);
+        images.keepIndex(index, names);
+        if (pushed) {
+            push(names, images, build);
+        }
+        return names.isEmpty()
+                ? Map.of(DIGEST, index.digest())
+                : Map.of(DIGEST, index.digest(), "image.name", String.join(",", names));
     }
 
     private static Map<String, String> image(
@@ -216,7 +268,8 @@ final class Exports {
             throws InterruptedException {
         List<String> names = names(exporter);
         boolean pushed = isPushed(exporter, names);
-        String id = bench.keep(built.document(), built.files(), names);
+        String id =
+                bench.keep(built.image(new Annotations(exporter.getAttrsMap()).ofManifest(built.platform())), names);
         // Tools read the image from these lines.
         feed.done(TO_IMAGE, "writing image " + id, 0);
         names.forEach(name -> feed.done(TO_IMAGE, "naming to " + name, 0));
@@ -225,7 +278,7 @@ final class Exports {
         }
         Map<String, String> told = new LinkedHashMap<>();
         // Compose takes it for the image's id here; of one that was pushed the registry's name for it is wanted.
-        told.put(DIGEST, pushed ? images.parts(id, "").manifestDigest() : id);
+        told.put(DIGEST, pushed ? images.parts(names.getFirst(), "").manifestDigest() : id);
         told.put(CONFIG_DIGEST, id);
         if (!names.isEmpty()) {
             told.put("image.name", String.join(",", names));

@@ -3,29 +3,31 @@ package io.skep.build.kit;
 import io.grpc.StatusException;
 import io.skep.buildkit.filesync.Packet;
 import io.skep.buildkit.filesync.Stat;
+import io.skep.engine.FolderCopy;
 import io.skep.engine.file.TreeArchive;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.FileNames;
 import io.skep.linux.LinuxFiles;
+import io.skep.linux.NewFile;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The receiving side of a transfer of files: the sender lists all of them, then those that are asked for come in
- * pieces, several at a time.
+ * The receiving side of a transfer of files: the sender lists all of them, and meanwhile those that are asked for come
+ * in pieces, several at a time.
  *
  * <p>What is in the folder already and is the same as the client's is not asked for; what the client has no more is
  * deleted. A file whose time has no parts of a second was dated by a program, such as one that unpacks archives: its
@@ -40,50 +42,81 @@ final class FileReceiver {
     private static final int SPECIAL =
             GoMode.DEVICE | GoMode.FIFO | GoMode.SOCKET | GoMode.CHARACTER | GoMode.IRREGULAR;
 
-    private record Wanted(int id, Path path, Stat stat) {}
+    private static final Set<String> NO_NAMES = Set.of("", ".", "..");
 
-    private final PacketCall call;
+    private record Wanted(int id, Stat stat) {}
+
+    /** What a transfer led to, and how many bytes came for that. */
+    record Received(FolderCopy.State state, long bytes) {}
+
+    private final Sender sender;
     private final Path folder;
-    private final List<Wanted> wanted = new ArrayList<>();
-    private final Map<Path, Stat> folders = new HashMap<>();
+    private final Deque<Wanted> wanted = new ArrayDeque<>();
+    private final Map<Integer, Wanted> asked = new HashMap<>();
+    private final Map<Integer, NewFile> open = new HashMap<>();
+    private final Map<String, Stat> folders = new HashMap<>();
+    private final Set<String> newFolders = new HashSet<>();
     private final Map<Path, Path> links = new LinkedHashMap<>();
-    private final Set<Path> listed = new HashSet<>();
+    private final Set<String> listed = new HashSet<>();
+    private boolean changed;
+    private long sizeBytes;
     private long bytes;
 
-    FileReceiver(PacketCall call, Path folder) {
-        this.call = call;
+    /** The other side. */
+    interface Sender {
+        /** Returns the next packet, or null, once, at the end. */
+        @Nullable
+        Packet read() throws StatusException, InterruptedException;
+
+        /** Sends without waiting; whoever does bounds what is unanswered. */
+        void write(Packet packet);
+    }
+
+    FileReceiver(Sender sender, Path folder) {
+        this.sender = sender;
         this.folder = folder;
     }
 
-    /** Brings all files and returns how many bytes came. */
-    long receive() throws IOException, StatusException, InterruptedException {
+    /**
+     * Brings all files.
+     *
+     * @param before what is in the folder, if that is known
+     */
+    Received receive(Optional<FolderCopy.State> before) throws IOException, StatusException, InterruptedException {
         Files.createDirectories(folder);
         try {
-            list();
-            deleteOthers(folder);
-            fetch();
+            transfer();
         } catch (IOException e) {
             // Half a copy must not keep a disk full.
             listed.clear();
-            deleteOthers(folder);
+            deleteOthers(folder, "");
             throw e;
         }
+        sender.write(Packet.newBuilder().setType(Packet.Type.FIN).build());
+        boolean isAsBefore = !changed && before.isPresent() && before.get().fileCount() == listed.size();
+        FolderCopy.State state = isAsBefore ? before.get() : finish();
+        Packet last = sender.read();
+        while (last != null && last.getType() != Packet.Type.FIN) {
+            last = sender.read();
+        }
+        return new Received(state, bytes);
+    }
+
+    private FolderCopy.State finish() throws IOException {
+        deleteOthers(folder, "");
         for (Map.Entry<Path, Path> each : links.entrySet()) {
             Files.createLink(each.getKey(), each.getValue());
         }
-        for (Map.Entry<Path, Stat> each : folders.entrySet()) {
-            finish(each.getKey(), each.getValue());
+        for (Stat each : folders.values()) {
+            Path path = place(each.getPath());
+            Files.setAttribute(path, "unix:mode", GoMode.permissions(each.getMode()));
+            LinuxFiles.setModified(path, modified(each));
         }
-        call.write(Packet.newBuilder().setType(Packet.Type.FIN).build());
-        Packet last = call.read();
-        while (last != null && last.getType() != Packet.Type.FIN) {
-            last = call.read();
-        }
-        return bytes;
+        return new FolderCopy.State(UUID.randomUUID().toString(), listed.size(), sizeBytes);
     }
 
     private Packet next() throws IOException, StatusException, InterruptedException {
-        Packet packet = call.read();
+        Packet packet = sender.read();
         if (packet == null) {
             throw new IOException("the client ended the transfer of files");
         }
@@ -94,137 +127,152 @@ final class FileReceiver {
         return packet;
     }
 
-    private void list() throws IOException, StatusException, InterruptedException {
-        int id = 0;
-        Packet packet = next();
-        while (packet.hasStat()) {
-            if (id == FILES_MAX) {
-                throw new IOException("more than " + FILES_MAX + " files");
+    private void transfer() throws IOException, StatusException, InterruptedException {
+        try {
+            boolean listing = true;
+            while (listing || !asked.isEmpty()) {
+                Packet packet = next();
+                if (!listing || packet.getType() != Packet.Type.STAT) {
+                    write(packet);
+                } else if (packet.hasStat()) {
+                    take(packet.getStat());
+                } else {
+                    listing = false;
+                }
+                // Many at once, so that they travel together.
+                if (asked.size() <= ASKED_MAX / 2 && (!listing || wanted.size() >= ASKED_MAX / 2)) {
+                    ask();
+                }
             }
-            take(id++, packet.getStat());
-            packet = next();
+        } finally {
+            for (NewFile each : open.values()) {
+                each.close();
+            }
         }
     }
 
-    private void take(int id, Stat stat) throws IOException {
-        Path path = place(stat.getPath());
-        listed.add(path);
-        if ((stat.getMode() & GoMode.FOLDER) != 0) {
-            if (!Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
-                Files.deleteIfExists(path);
-                Files.createDirectory(path);
-            }
-            folders.put(path, stat);
+    private void take(Stat stat) throws IOException {
+        String name = stat.getPath();
+        Path path = place(name);
+        int id = listed.size();
+        if (id == FILES_MAX) {
+            throw new IOException("more than " + FILES_MAX + " files");
+        }
+        // Or a folder could become a link, and lead what is said to be in it elsewhere.
+        if (!listed.add(name)) {
+            throw new IOException("the client names a file twice: " + name);
+        }
+        sizeBytes += stat.getSize();
+        boolean isFolder = (stat.getMode() & GoMode.FOLDER) != 0;
+        if (isFolder) {
+            folders.put(name, stat);
+        }
+        TreeArchive.Status here = newFolders.contains(parent(name)) ? null : TreeArchive.Status.find(path);
+        if (here != null && isSame(path, here, stat)) {
             return;
         }
-        TreeArchive.Status here = TreeArchive.Status.find(path);
+        changed = true;
         if (here != null) {
-            if (isSame(here, stat)) {
+            if (isFolder && here.isFolder()) {
                 return;
             }
             AtomicFiles.deleteTree(path);
         }
-        if ((stat.getMode() & GoMode.LINK) != 0) {
+        if (isFolder) {
+            Files.createDirectory(path);
+            newFolders.add(name);
+        } else if ((stat.getMode() & GoMode.LINK) != 0) {
             Files.createSymbolicLink(path, FileNames.path(stat.getLinkname()));
             LinuxFiles.setModified(path, modified(stat));
         } else if (!stat.getLinkname().isEmpty()) {
             links.put(path, place(stat.getLinkname()));
         } else if ((stat.getMode() & SPECIAL) == 0) {
-            wanted.add(new Wanted(id, path, stat));
+            wanted.add(new Wanted(id, stat));
         }
+    }
+
+    private static String parent(String name) {
+        return name.substring(0, Math.max(0, name.lastIndexOf('/')));
     }
 
     /** Returns where a file belongs; the folder it is in came before it. */
     private Path place(String name) throws IOException {
-        Path relative = FileNames.path(name);
-        if (name.isEmpty()
-                || relative.isAbsolute()
-                || !relative.normalize().equals(relative)
-                || relative.startsWith("..")) {
+        int slash = name.lastIndexOf('/');
+        if (NO_NAMES.contains(name.substring(slash + 1)) || name.startsWith("/") || name.indexOf('\0') >= 0) {
             throw new IOException("the client names a file that cannot be: " + name);
         }
-        Path path = folder.resolve(relative);
-        Path parent = path.getParent();
-        if (parent == null || (!parent.equals(folder) && !folders.containsKey(parent))) {
+        if (slash >= 0 && !folders.containsKey(parent(name))) {
             throw new IOException("the client names a file before its folder: " + name);
         }
-        return path;
+        return folder.resolve(FileNames.path(name));
     }
 
     /** Whether a file is the client's. */
-    private static boolean isSame(TreeArchive.Status here, Stat stat) {
-        boolean isPlain = (stat.getMode() & (SPECIAL | GoMode.LINK)) == 0
-                && stat.getLinkname().isEmpty();
-        return isPlain
+    private static boolean isSame(Path path, TreeArchive.Status here, Stat stat) throws IOException {
+        if (!here.modified().toInstant().equals(modified(stat))) {
+            return false;
+        }
+        boolean hasMode = (here.mode() & 07777) == GoMode.permissions(stat.getMode());
+        if ((stat.getMode() & GoMode.FOLDER) != 0) {
+            return here.isFolder() && hasMode;
+        }
+        if ((stat.getMode() & GoMode.LINK) != 0) {
+            return here.isLink() && FileNames.text(Files.readSymbolicLink(path)).equals(stat.getLinkname());
+        }
+        return (stat.getMode() & SPECIAL) == 0
+                && stat.getLinkname().isEmpty()
                 && stat.getModified() % SECOND_NANOS != 0
                 && here.isFile()
                 && here.links() == 1
                 && here.sizeBytes() == stat.getSize()
-                && (here.mode() & 07777) == GoMode.permissions(stat.getMode())
-                && here.modified().toInstant().equals(modified(stat));
+                && hasMode;
     }
 
-    private void deleteOthers(Path parent) throws IOException {
+    private void deleteOthers(Path parent, String prefix) throws IOException {
         try (DirectoryStream<Path> each = Files.newDirectoryStream(parent)) {
             for (Path path : each) {
-                if (!listed.contains(path)) {
+                String name = prefix + FileNames.text(path.getFileName());
+                if (!listed.contains(name)) {
                     AtomicFiles.deleteTree(path);
-                } else if (folders.containsKey(path)) {
-                    deleteOthers(path);
+                } else if (folders.containsKey(name) && !newFolders.contains(name)) {
+                    deleteOthers(path, name + "/");
                 }
             }
         }
     }
 
-    private void fetch() throws IOException, StatusException, InterruptedException {
-        Map<Integer, Wanted> asked = new HashMap<>();
-        Map<Integer, OutputStream> open = new HashMap<>();
-        int next = 0;
-        try {
-            while (next < wanted.size() || !asked.isEmpty()) {
-                // Many at once, so that they travel together.
-                boolean asks = asked.size() <= ASKED_MAX / 2;
-                while (asks && next < wanted.size() && asked.size() < ASKED_MAX) {
-                    Wanted file = wanted.get(next++);
-                    asked.put(file.id(), file);
+    private void ask() {
+        while (!wanted.isEmpty() && asked.size() < ASKED_MAX) {
+            Wanted file = wanted.remove();
+            asked.put(file.id(), file);
+            sender.write(Packet.newBuilder()
+                    .setType(Packet.Type.REQ)
+                    .setId(file.id())
+                    .build());
+        }
+    }
 
-                    call.write(Packet.newBuilder()
-                            .setType(Packet.Type.REQ)
-                            .setId(file.id())
-                            .build());
-                }
-                Packet packet = next();
-                Wanted file = asked.get(packet.getId());
-                OutputStream out = open.get(packet.getId());
-                if (packet.getType() != Packet.Type.DATA || file == null) {
-                    throw new IOException("the client sends what nobody asked for");
-                }
-                if (out == null) {
-                    out = Files.newOutputStream(file.path(), StandardOpenOption.CREATE_NEW);
-                    open.put(file.id(), out);
-                }
-                if (!packet.getData().isEmpty()) {
-                    packet.getData().writeTo(out);
-                    continue;
-                }
-                out.close();
-                open.remove(packet.getId());
-                asked.remove(packet.getId());
-                finish(file.path(), file.stat());
-            }
-        } finally {
-            for (OutputStream out : open.values()) {
-                out.close();
-            }
+    private void write(Packet packet) throws IOException {
+        Wanted file = asked.get(packet.getId());
+        if (packet.getType() != Packet.Type.DATA || file == null) {
+            throw new IOException("the client sends what nobody asked for");
+        }
+        NewFile out = open.get(file.id());
+        if (out == null) {
+            out = new NewFile(place(file.stat().getPath()));
+            open.put(file.id(), out);
+        }
+        if (packet.getData().isEmpty()) {
+            out.describe(0, 0, GoMode.permissions(file.stat().getMode()), Map.of(), modified(file.stat()));
+            asked.remove(file.id());
+            open.remove(file.id());
+            out.close();
+        } else {
+            out.write(packet.getData().toByteArray());
         }
     }
 
     private static Instant modified(Stat stat) {
         return Instant.ofEpochSecond(0, stat.getModified());
-    }
-
-    private static void finish(Path path, Stat stat) throws IOException {
-        Files.setAttribute(path, "unix:mode", GoMode.permissions(stat.getMode()), LinkOption.NOFOLLOW_LINKS);
-        LinuxFiles.setModified(path, modified(stat));
     }
 }

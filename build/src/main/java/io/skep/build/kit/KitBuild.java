@@ -30,6 +30,8 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +39,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionService;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
@@ -68,7 +69,7 @@ final class KitBuild implements Exports.Build {
 
     private KitOptions options = new KitOptions(Map.of());
     private String dockerfileText = "";
-    private Exports exports = new Exports(List.of(), false);
+    private Exports exports = new Exports(List.of(), false, false);
     private Caches caches = new Caches("", List.of());
     private @Nullable Workbench bench;
     private @Nullable ClientFiles files;
@@ -115,13 +116,17 @@ final class KitBuild implements Exports.Build {
     synchronized Map<String, ByteString> prepare(KitOptions asked, LinkedBuilds linked) {
         options = boards == null ? asked : asked.allowing(request.getEntitlementsList());
         return working(() -> {
-            exports = new Exports(request.getExportersList(), boards == null);
+            exports = new Exports(
+                    request.getExportersList(),
+                    boards == null,
+                    boards != null && options.isOn("BUILDKIT_MULTI_PLATFORM"));
             caches =
                     new Caches(options.text("cache-imports"), request.getCache().getExportsList());
             options.requireKnown();
             Workbench begun = engine.workbench();
             bench = begun;
-            ClientFiles given = new ClientFiles(this::session, feed, begun, options.text("context"));
+            ClientFiles given = new ClientFiles(
+                    this::session, feed, begun, options.text("context"), options.isOn("BUILDKIT_CONTEXT_KEEP_GIT_DIR"));
             files = given;
             dockerfileText = feed.during(
                     definitionTitle(), () -> given.dockerfile(options.text("dockerfilekey"), options.dockerfileName()));
@@ -173,8 +178,8 @@ final class KitBuild implements Exports.Build {
     private void planAll(BaseImages bases, List<String> ignored) throws InterruptedException {
         Dockerfile file = Dockerfile.parse(dockerfileText);
         List<String> platforms = options.platforms();
-        if (platforms.size() > 1) {
-            exports.requireImages();
+        if (platforms.size() > 1 || options.isOn("BUILDKIT_MULTI_PLATFORM")) {
+            exports.requireRoomForSeveral();
         }
         Warnings warnings = new Warnings(options.checkSettings(file));
         Check.text(file, warnings);
@@ -263,9 +268,7 @@ final class KitBuild implements Exports.Build {
         Workbench begun = Objects.requireNonNull(bench);
         List<Builder.Built> all = make();
         all.forEach(caches::mark);
-        Map<String, String> answer = all.size() == 1
-                ? exports.make(all.getFirst(), begun, engine.images(), this, feed)
-                : exports.together(all, begun, engine.images(), this, feed);
+        Map<String, String> answer = exports.make(all, begun, engine.images(), this, feed);
         caches.write(Builder.Built.together(all), begun, engine.images(), this, feed);
         return answer;
     }
@@ -301,7 +304,7 @@ final class KitBuild implements Exports.Build {
         given.plan(own, own.size() == parts.size());
         try (SharedSteps steps = caches.read(engine.images(), this, feed)) {
             Builder.Settings settings = new Builder.Settings(
-                    options::usesCache, options.host(), options.request("").date(), steps);
+                    options::usesCache, options.host(), options.request("").date(), steps, caches.takesAll());
             made = makeAll(
                     parts,
                     plan -> new Builder(begun, bases, given, settings, feed, InstantSource.system()).build(plan),
@@ -318,7 +321,8 @@ final class KitBuild implements Exports.Build {
 
     /** Does what is for this board, one after the other, and beside it what other boards do. */
     private List<Builder.Built> makeAll(List<Part> all, Here here, Workbench begun) throws Exception {
-        Map<Part, Builder.Built> built = new ConcurrentHashMap<>();
+        // The hash of a plan would walk each stage once for every way that leads to it.
+        Map<Part, Builder.Built> built = Collections.synchronizedMap(new IdentityHashMap<>());
         ThreadFactory threads = Thread.ofVirtual().name("build-part-", 0).factory();
         try (ExecutorService workers = Executors.newThreadPerTaskExecutor(threads)) {
             CompletionService<Boolean> works = new ExecutorCompletionService<>(workers);

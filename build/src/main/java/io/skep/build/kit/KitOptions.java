@@ -44,6 +44,11 @@ record KitOptions(Map<String, String> options) {
         return options.getOrDefault(name, "");
     }
 
+    /** Whether a build argument that is meant for the builder itself is switched on. */
+    boolean isOn(String argument) {
+        return text(BUILD_ARGUMENT + argument).matches("(?i)1|t|true");
+    }
+
     String dockerfileName() {
         return options.getOrDefault("filename", "Dockerfile");
     }

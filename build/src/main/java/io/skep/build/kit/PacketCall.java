@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * A transfer of files that is read by waiting. Up to {@value #AHEAD} packets are taken ahead: asked for one by one,
  * each would cost two changes of thread, which is more than a small file does.
  */
-final class PacketCall implements AutoCloseable {
+final class PacketCall implements FileReceiver.Sender, AutoCloseable {
     private static final int AHEAD = 128;
 
     /** Clients send 32 KiB at a time. */
@@ -52,9 +52,8 @@ final class PacketCall implements AutoCloseable {
         call.request(AHEAD);
     }
 
-    /** Returns the next packet, or null, once, at the end. */
-    @Nullable
-    Packet read() throws StatusException, InterruptedException {
+    @Override
+    public @Nullable Packet read() throws StatusException, InterruptedException {
         Optional<Packet> next = come.take();
         if (next.isEmpty() && !end.isOk()) {
             throw end.asException();
@@ -65,8 +64,8 @@ final class PacketCall implements AutoCloseable {
         return next.orElse(null);
     }
 
-    /** Sends without waiting; whoever does bounds what is unanswered. */
-    void write(Packet packet) {
+    @Override
+    public void write(Packet packet) {
         call.sendMessage(packet);
     }
 

@@ -2,6 +2,7 @@ package io.skep.engine.file;
 
 import io.skep.containerd.types.Mount;
 import io.skep.linux.LinuxFiles;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -14,7 +15,7 @@ import java.util.UUID;
  * The file system of a container that does not run, mounted for a moment where nobody looks. What a killed engine left
  * mounted the next one takes away.
  */
-public final class MountedRoot implements AutoCloseable {
+public final class MountedRoot implements Closeable {
     private final Path target;
     private final Root root;
 

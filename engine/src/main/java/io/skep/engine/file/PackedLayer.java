@@ -6,7 +6,6 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
@@ -16,31 +15,51 @@ import java.util.zip.GZIPOutputStream;
 /**
  * A layer of an image, packed from the folder that an overlay wrote to. That costs as much as was written, where a
  * comparison of two file systems costs as much as the whole image has.
- *
- * @param diffId its digest without compression
  */
-public record PackedLayer(String digest, String diffId) {
+public final class PackedLayer {
     private static final int PIECE_BYTES = 128 << 10;
 
-    /** Packs a folder into a new file. */
-    public static PackedLayer of(Path upper, Path file) throws IOException {
-        MessageDigest packed = NativeSha256.find().orElseGet(Digests::sha256);
-        MessageDigest plain = NativeSha256.find().orElseGet(Digests::sha256);
-        try (OutputStream stored = Files.newOutputStream(file);
-                OutputStream gzip = new ThriftyGzip(new DigestOutputStream(stored, packed))) {
-            TreeArchive.writeLayer(upper, new BufferedOutputStream(new DigestOutputStream(gzip, plain), PIECE_BYTES));
+    private PackedLayer() {}
+
+    /** Returns the digest that the layer has without compression. */
+    public static String diffId(Path upper) throws IOException {
+        return archive(upper, OutputStream.nullOutputStream());
+    }
+
+    /** Packs a folder into a stream, which stays open; returns the {@link #diffId}. */
+    public static String write(Path upper, OutputStream out) throws IOException {
+        try (ThriftyGzip gzip = new ThriftyGzip(out)) {
+            String diffId = archive(upper, gzip);
+            gzip.finish();
+            return diffId;
         }
-        return new PackedLayer(Digests.name(packed.digest()), Digests.name(plain.digest()));
+    }
+
+    private static String archive(Path upper, OutputStream out) throws IOException {
+        MessageDigest sha256 = NativeSha256.find().orElseGet(Digests::sha256);
+        OutputStream hashed = new DigestOutputStream(out, sha256) {
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                if (Thread.currentThread().isInterrupted()) {
+                    throw new InterruptedIOException("the build was given up");
+                }
+                super.write(bytes, offset, length);
+            }
+        };
+        TreeArchive.writeLayer(upper, new BufferedOutputStream(hashed, PIECE_BYTES));
+        return Digests.name(sha256.digest());
     }
 
     /** Gzip that only stores for a while after a stretch that hardly shrank, as archives and pictures do. */
     private static final class ThriftyGzip extends GZIPOutputStream {
         private static final int LEVEL = 4;
         private static final long TRIAL_BYTES = 256 << 10;
-        private static final long PAUSE_BYTES = 4 << 20;
+        private static final long PAUSE_BYTES_MIN = 4 << 20;
+        private static final long PAUSE_BYTES_MAX = 32 << 20;
         private static final double HARDLY = 0.9;
 
         private boolean paused;
+        private long pauseBytes;
         private long readBefore;
         private long writtenBefore;
 
@@ -50,14 +69,20 @@ public record PackedLayer(String digest, String diffId) {
         }
 
         @Override
+        public void close() {
+            def.end();
+        }
+
+        @Override
         public synchronized void write(byte[] bytes, int offset, int length) throws IOException {
-            if (Thread.currentThread().isInterrupted()) {
-                throw new InterruptedIOException("the build was given up");
-            }
             super.write(bytes, offset, length);
             long read = def.getBytesRead() - readBefore;
-            if (read >= (paused ? PAUSE_BYTES : TRIAL_BYTES)) {
-                paused = !paused && def.getBytesWritten() - writtenBefore > HARDLY * read;
+            if (read >= (paused ? pauseBytes : TRIAL_BYTES)) {
+                if (!paused) {
+                    boolean shrank = def.getBytesWritten() - writtenBefore <= HARDLY * read;
+                    pauseBytes = shrank ? 0 : Math.clamp(2 * pauseBytes, PAUSE_BYTES_MIN, PAUSE_BYTES_MAX);
+                }
+                paused = !paused && pauseBytes > 0;
                 def.setLevel(paused ? Deflater.NO_COMPRESSION : LEVEL);
                 readBefore = def.getBytesRead();
                 writtenBefore = def.getBytesWritten();

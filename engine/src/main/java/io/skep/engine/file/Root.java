@@ -5,6 +5,7 @@ import io.skep.linux.FileNames;
 import io.skep.linux.FileStatus;
 import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxFiles;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A place in it is the descriptor of its folder and its last name, which is not followed; as a path of Java's it is
  * {@code /proc/self/fd/FOLDER/NAME}.
  */
-public final class Root implements AutoCloseable {
+public final class Root implements Closeable {
     private final int fd;
 
     private Root(int fd) {

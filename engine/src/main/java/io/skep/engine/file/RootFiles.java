@@ -1,7 +1,9 @@
 package io.skep.engine.file;
 
 import io.skep.containerd.types.Mount;
+import io.skep.linux.FileNames;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -12,7 +14,7 @@ import java.util.Optional;
 /**
  * Reads small files of a root file system that is not mounted, by looking through its layers from the top.
  *
- * <p>A name that a layer has deleted (a character device) or that is a link ends the search: whoever needs more mounts.
+ * <p>Links are followed within the layers, as an overlay would.
  */
 public final class RootFiles {
     private static final int FILE_BYTES_MAX = 1 << 20;
@@ -40,18 +42,56 @@ public final class RootFiles {
 
     /** Returns the text of a file, or nothing when there is none. */
     Optional<String> text(String path) throws IOException {
-        for (Path layer : layers) {
-            Path file = layer.resolve(path.substring(1));
-            if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
-                if (Files.size(file) > FILE_BYTES_MAX) {
-                    throw new IOException(path + " of the image is larger than " + FILE_BYTES_MAX + " bytes");
-                }
-                return Optional.of(Files.readString(file));
-            }
-            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-                return Optional.empty();
-            }
+        Optional<Path> file = find(Links.resolve(this::target, path))
+                .filter(each -> Files.isRegularFile(each, LinkOption.NOFOLLOW_LINKS));
+        if (file.isEmpty()) {
+            return Optional.empty();
         }
-        return Optional.empty();
+        if (Files.size(file.get()) > FILE_BYTES_MAX) {
+            throw new IOException(path + " of the image is larger than " + FILE_BYTES_MAX + " bytes");
+        }
+        return Optional.of(new String(Files.readAllBytes(file.get()), StandardCharsets.UTF_8));
+    }
+
+    /** Returns what would have to be made for a path to be there, each before the folder it is in. */
+    public List<String> missing(String path) throws IOException {
+        List<String> missing = new ArrayList<>();
+        String real = Links.resolve(this::target, path);
+        while (!real.isEmpty() && find(real).isEmpty()) {
+            missing.add(real);
+            real = Root.clean(real + "/..");
+        }
+        return missing;
+    }
+
+    private Optional<String> target(String path) throws IOException {
+        Optional<Path> file = find(path);
+        return file.isPresent() ? Links.target(file.get()) : Optional.empty();
+    }
+
+    /** Returns the topmost file of a path, unless that is the mark of a deleted one. */
+    private Optional<Path> find(String path) throws IOException {
+        List<Path> stack = layers;
+        for (String name : path.split("/", -1)) {
+            List<Path> next = new ArrayList<>();
+            for (Path folder : stack) {
+                if (!Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+                    break;
+                }
+                Path file = folder.resolve(FileNames.path(name));
+                if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+                    next.add(file);
+                }
+                if (TreeArchive.isOpaque(folder)) {
+                    break;
+                }
+            }
+            stack = next;
+        }
+        return stack.isEmpty()
+                        || TreeArchive.Status.of(stack.getFirst(), LinkOption.NOFOLLOW_LINKS)
+                                .isWhiteout()
+                ? Optional.empty()
+                : Optional.of(stack.getFirst());
     }
 }

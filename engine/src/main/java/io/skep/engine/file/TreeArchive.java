@@ -52,7 +52,7 @@ public final class TreeArchive {
 
     private static final int CHUNK_BYTES = 64 << 10;
     private static final int DEPTH_MAX = 1024;
-    private static final String CAPABILITY = "security.capability";
+    private static final String CAPABILITY = LinuxFiles.CAPABILITY;
     static final String CAPABILITY_HEADER = "SCHILY.xattr." + CAPABILITY;
 
     private static final String WHITEOUT = ".wh.";
@@ -141,6 +141,11 @@ public final class TreeArchive {
             return kind() == LINK;
         }
 
+        /** Whether it is what an overlay puts in the place of a deleted file. */
+        boolean isWhiteout() {
+            return kind() == CHARACTER_DEVICE && device == 0;
+        }
+
         public long major() {
             return ((device >>> 8) & 0xfff) | ((device >>> 32) & ~0xfffL);
         }
@@ -151,6 +156,11 @@ public final class TreeArchive {
     }
 
     // ---- files to archive
+
+    /** Whether a folder of an overlay hides what the layers below have in it. */
+    static boolean isOpaque(Path folder) throws IOException {
+        return Arrays.equals(YES, LinuxFiles.extendedAttribute(folder, "trusted.overlay.opaque"));
+    }
 
     private record Inode(long fileSystem, long number) {}
 
@@ -188,7 +198,7 @@ public final class TreeArchive {
                 }
                 case BLOCK_DEVICE -> put(status, entryName, TarConstants.LF_BLK, "");
                 case CHARACTER_DEVICE -> {
-                    if (isLayer && status.device() == 0) {
+                    if (isLayer && status.isWhiteout()) {
                         String parent = entryName.substring(0, entryName.length() - name.length());
                         put(status, parent + WHITEOUT + name, TarConstants.LF_NORMAL, "");
                     } else {
@@ -212,11 +222,7 @@ public final class TreeArchive {
             }
             if (!entryName.isEmpty()) {
                 put(status, entryName + "/", TarConstants.LF_DIR, "");
-                if (isLayer
-                        && Arrays.equals(
-                                YES,
-                                LinuxFiles.extendedAttribute(
-                                        new Place(folder, name).path(), "trusted.overlay.opaque"))) {
+                if (isLayer && isOpaque(new Place(folder, name).path())) {
                     put(status, entryName + "/" + WHITEOUT + WHITEOUT + ".opq", TarConstants.LF_NORMAL, "");
                 }
             }
@@ -260,7 +266,8 @@ public final class TreeArchive {
                 throw Root.translate(e, entryName);
             }
             try {
-                Status status = Status.of(FileStatus.of(fd));
+                // Nothing runs in a layer.
+                Status status = isLayer ? before : Status.of(FileStatus.of(fd));
                 if (!status.isFile()) {
                     return;
                 }

@@ -51,11 +51,12 @@ class TarOutputTest {
         Path upper = Files.createDirectory(folder.resolve("upper"));
         Files.write(upper.resolve("file"), content);
 
-        PackedLayer layer = PackedLayer.of(upper, folder.resolve("layer"));
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        String diffId = PackedLayer.write(upper, out);
 
-        byte[] packed = Files.readAllBytes(folder.resolve("layer"));
+        byte[] packed = out.toByteArray();
         byte[] plain = new GZIPInputStream(new ByteArrayInputStream(packed)).readAllBytes();
-        assertThat(layer).isEqualTo(new PackedLayer(Digests.of(packed), Digests.of(plain)));
+        assertThat(diffId).isEqualTo(Digests.of(plain)).isEqualTo(PackedLayer.diffId(upper));
         assertThat(packed.length).isLessThan(5 << 20);
         TarArchiveInputStream tar = new TarArchiveInputStream(new ByteArrayInputStream(plain));
         assertThat(tar.getNextEntry().getName()).isEqualTo("file");

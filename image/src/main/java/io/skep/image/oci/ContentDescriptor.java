@@ -1,9 +1,11 @@
 package io.skep.image.oci;
 
+import io.skep.common.Digests;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * What names a content: its kind, digest and size (OCI image specification, descriptor).
@@ -19,6 +21,11 @@ public record ContentDescriptor(
 
     public ContentDescriptor(String mediaType, String digest, long size) {
         this(mediaType, digest, size, Map.of(), Optional.empty());
+    }
+
+    /** Returns what names these bytes. */
+    public static ContentDescriptor of(String mediaType, byte[] bytes) {
+        return new ContentDescriptor(mediaType, Digests.of(bytes), bytes.length);
     }
 
     static ContentDescriptor of(Json json) throws IOException {
@@ -46,7 +53,7 @@ public record ContentDescriptor(
         tree.put("digest", digest);
         tree.put("size", size);
         if (!annotations.isEmpty()) {
-            tree.put("annotations", annotations);
+            tree.put("annotations", new TreeMap<>(annotations));
         }
         platform.ifPresent(value -> {
             Map<String, Object> described = new LinkedHashMap<>();

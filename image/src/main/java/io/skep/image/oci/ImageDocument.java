@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** What a name in a registry stands for: one image, or an index of images for several platforms. */
 public sealed interface ImageDocument {
@@ -43,13 +44,13 @@ public sealed interface ImageDocument {
         }
 
         /** Returns it as it is stored, in the form of OCI. */
-        public byte[] bytes() {
+        public byte[] bytes(Map<String, String> annotations) {
             Map<String, Object> tree = new LinkedHashMap<>();
             tree.put("schemaVersion", 2);
             tree.put("mediaType", MediaTypes.OCI_MANIFEST);
             tree.put("config", config.tree());
             tree.put("layers", layers.stream().map(ContentDescriptor::tree).toList());
-            return Json.write(tree);
+            return annotated(tree, annotations);
         }
     }
 
@@ -65,13 +66,13 @@ public sealed interface ImageDocument {
         }
 
         /** Returns it as it is stored, in the form of OCI. */
-        public byte[] bytes() {
+        public byte[] bytes(Map<String, String> annotations) {
             Map<String, Object> tree = new LinkedHashMap<>();
             tree.put("schemaVersion", 2);
             tree.put("mediaType", MediaTypes.OCI_INDEX);
             tree.put(
                     "manifests", manifests.stream().map(ContentDescriptor::tree).toList());
-            return Json.write(tree);
+            return annotated(tree, annotations);
         }
     }
 
@@ -103,6 +104,13 @@ public sealed interface ImageDocument {
             throw new IOException("unsupported manifest media type: " + kind);
         }
         return manifest(json);
+    }
+
+    private static byte[] annotated(Map<String, Object> tree, Map<String, String> annotations) {
+        if (!annotations.isEmpty()) {
+            tree.put("annotations", new TreeMap<>(annotations));
+        }
+        return Json.write(tree);
     }
 
     private static Manifest manifest(Json json) throws IOException {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.skep.common.MediaTypes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -32,7 +33,7 @@ final class ImageDocumentTest {
     void aManifestIsReadAndWritten() throws IOException {
         ImageDocument document = parse(MediaTypes.OCI_MANIFEST, MANIFEST);
         assertThat(document.children()).hasSize(2);
-        byte[] written = ((ImageDocument.Manifest) document).bytes();
+        byte[] written = ((ImageDocument.Manifest) document).bytes(Map.of());
         assertThat(ImageDocument.parse(MediaTypes.OCI_MANIFEST, written)).isEqualTo(document);
     }
 

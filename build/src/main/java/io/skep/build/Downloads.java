@@ -1,0 +1,29 @@
+package io.skep.build;
+
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/** Lets a step be given up while a server is silent: an interrupt closes the socket of a virtual thread only. */
+final class Downloads {
+    private Downloads() {}
+
+    /** Fetches something; that has ended when this returns. */
+    static <T> T await(Callable<T> download) throws IOException, InterruptedException {
+        try (ExecutorService thread = Executors.newVirtualThreadPerTaskExecutor()) {
+            try {
+                return thread.submit(download).get();
+            } finally {
+                thread.shutdownNow();
+            }
+        } catch (ExecutionException e) {
+            switch (e.getCause()) {
+                case IOException failure -> throw failure;
+                case RuntimeException failure -> throw failure;
+                case null, default -> throw new IllegalStateException(e);
+            }
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package io.skep.build;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** What a client lends to a build to be let in elsewhere. */
+public interface Logins {
+    /** Those of a client that has no way to. */
+    Logins NONE = new Logins() {};
+
+    /**
+     * Makes a socket behind which an SSH agent of the client's answers until it is closed; none if the client gives
+     * none of that name, or has no way to.
+     */
+    default Optional<Closeable> agent(String id, Path socket) throws IOException {
+        return Optional.empty();
+    }
+
+    /** Returns a secret; none if the client gives none of that name, or has no way to. */
+    default Optional<byte[]> secret(String id) throws IOException {
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,51 @@
+package io.skep.build.kit;
+
+import io.skep.image.oci.Platform;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** What {@code --annotation} wants written, from the options of an exporter: {@code annotation-LEVEL[PLATFORM].KEY}. */
+record Annotations(Map<String, String> options) {
+    private static final Pattern NAME = Pattern.compile(
+            "annotation(?:-(?<level>manifest|manifest-descriptor|index))?(?:\\[(?<platform>[^]]+)])?\\.(?<key>.+)");
+
+    static boolean isOne(String option) {
+        return NAME.matcher(option).matches();
+    }
+
+    Map<String, String> ofManifest(Platform platform) {
+        return of("manifest", platform::equals);
+    }
+
+    /** Returns those of a manifest's entry in the index. */
+    Map<String, String> ofEntry(Platform platform) {
+        return of("manifest-descriptor", platform::equals);
+    }
+
+    Map<String, String> ofIndex() {
+        return of("index", _ -> true);
+    }
+
+    boolean needIndex() {
+        return !ofIndex().isEmpty() || !of("manifest-descriptor", _ -> true).isEmpty();
+    }
+
+    private Map<String, String> of(String level, Predicate<Platform> meant) {
+        Map<String, String> found = new HashMap<>();
+        options.forEach((option, value) -> {
+            Matcher name = NAME.matcher(option);
+            if (name.matches() && level.equals(Objects.requireNonNullElse(name.group("level"), "manifest"))) {
+                if (name.group("platform") == null) {
+                    found.putIfAbsent(name.group("key"), value);
+                } else if (meant.test(Platform.parse(name.group("platform")))) {
+                    found.put(name.group("key"), value);
+                }
+            }
+        });
+        return found;
+    }
+}

@@ -1,0 +1,137 @@
+package io.skep.containerd;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ClientInterceptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.skep.containerd.content.WriteAction;
+import io.skep.containerd.content.WriteContentRequest;
+import io.skep.containerd.content.WriteContentResponse;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.util.Map;
+
+/** Bytes on their way into containerd's store. It takes one piece in while the next is made. */
+final class Upload extends OutputStream {
+    private static final int PIECE_BYTES = 512 << 10;
+
+    private final BlockingClientCall<WriteContentRequest, WriteContentResponse> call;
+    private final WriteContentRequest whole;
+    private ByteString piece = ByteString.EMPTY;
+    private long sentBytes;
+    private boolean isAnswerDue;
+
+    /** Says that containerd has ended an upload. */
+    static final class RefusedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final Status.Code code;
+
+        RefusedException(String digest, StatusException cause) {
+            super(
+                    "content " + digest + (digest.isEmpty() ? "" : " ") + "was not stored: "
+                            + cause.getStatus().getDescription(),
+                    cause);
+            code = cause.getStatus().getCode();
+        }
+
+        Status.Code code() {
+            return code;
+        }
+    }
+
+    /**
+     * Begins a call.
+     *
+     * @param whole what each piece says of the blob
+     * @param offset where the first bytes belong
+     */
+    Upload(Containerd containerd, ClientInterceptor lease, WriteContentRequest.Builder whole, long offset) {
+        this.call = containerd.uploads().withInterceptors(lease).write();
+        this.whole = whole.build();
+        this.sentBytes = offset;
+    }
+
+    long sizeBytes() {
+        return sentBytes + piece.size();
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+        write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+        for (int done = 0; done < length; done += PIECE_BYTES) {
+            piece = piece.concat(ByteString.copyFrom(bytes, offset + done, Math.min(PIECE_BYTES, length - done)));
+            if (piece.size() >= PIECE_BYTES) {
+                send(whole.toBuilder().setAction(WriteAction.WRITE), false);
+            }
+        }
+    }
+
+    /** Makes a blob of all that came; one that is there already is no failure. */
+    void commit(String digest, long sizeBytes, Map<String, String> labels) throws IOException {
+        try {
+            send(
+                    whole.toBuilder()
+                            .setAction(WriteAction.COMMIT)
+                            .setExpected(digest)
+                            .setTotal(sizeBytes)
+                            .putAllLabels(labels),
+                    true);
+        } catch (RefusedException e) {
+            if (e.code() != Status.Code.ALREADY_EXISTS) {
+                throw e;
+            }
+        }
+    }
+
+    /** Leaves what came for a later call to go on with. Cut off, containerd would still have it open then. */
+    void pause() throws IOException {
+        send(whole.toBuilder().setAction(piece.isEmpty() ? WriteAction.STAT : WriteAction.WRITE), true);
+    }
+
+    private void send(WriteContentRequest.Builder request, boolean isLast) throws IOException {
+        request.setOffset(sentBytes).setData(piece);
+        sentBytes = sizeBytes();
+        piece = ByteString.EMPTY;
+        try {
+            // When the call has ended, reading says why.
+            var _ = call.write(request.build());
+            if (isLast) {
+                call.halfClose();
+            }
+            if (isAnswerDue) {
+                awaitAnswer();
+            }
+            isAnswerDue = true;
+            if (isLast) {
+                awaitAnswer();
+                // The end of the call: unread, it would be left behind with its memory.
+                var _ = call.read();
+            }
+        } catch (StatusException e) {
+            throw new RefusedException(request.getExpected(), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the upload was given up");
+        }
+    }
+
+    private void awaitAnswer() throws StatusException, InterruptedException {
+        if (call.read() == null) {
+            throw Status.UNAVAILABLE
+                    .withDescription("containerd ended the upload")
+                    .asException();
+        }
+    }
+
+    @Override
+    public void close() {
+        call.cancel("the upload is over", null);
+    }
+}

@@ -395,6 +395,7 @@
           <java>
             <includes>
               <include>src/*/java/**/*.java</include>
+              <include>src/test/data/**/*.java</include>
             </includes>
             <palantirJavaFormat>
               <version>${palantir.version}</version>

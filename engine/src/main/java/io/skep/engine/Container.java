@@ -140,6 +140,7 @@ public final class Container implements ImageOrigin {
     private final List<Attachment> waiting = new ArrayList<>();
     private final Leftovers leftovers = new Leftovers();
     private CompletableFuture<Integer> nextExit = new CompletableFuture<>();
+    private final CompletableFuture<Integer> firstEnd = new CompletableFuture<>();
     private final CompletableFuture<Integer> removed = new CompletableFuture<>();
 
     /** @param whenGone called once, when nothing is left of the container */
@@ -176,6 +177,11 @@ public final class Container implements ImageOrigin {
 
     public ContainerLog log() {
         return log;
+    }
+
+    /** Returns the exit code of the first run as soon as its files are at rest; it still has its networks then. */
+    CompletableFuture<Integer> firstEnd() {
+        return firstEnd;
     }
 
     /** Gives variables to what runs here that are written nowhere and shown to nobody. */
@@ -679,6 +685,7 @@ public final class Container implements ImageOrigin {
                     .setEndKnown(true));
             takeBack("The process", () -> tasks.delete(id()));
             letGo(ending);
+            firstEnd.complete(exit.code());
             takeBack("The log", log::ended);
             takeBackPlaces();
             run = null;

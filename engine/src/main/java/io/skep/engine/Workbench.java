@@ -1,19 +1,14 @@
 package io.skep.engine;
 
 import io.skep.common.EngineException;
-import io.skep.common.OutputStreamKind;
 import io.skep.containerd.Contents;
 import io.skep.containerd.Layers;
 import io.skep.containerd.Lease;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.file.MountedRoot;
 import io.skep.engine.file.Root;
-import io.skep.engine.file.RootFiles;
 import io.skep.engine.file.TreeArchive;
-import io.skep.engine.record.Config;
 import io.skep.engine.record.CreateContainer;
-import io.skep.engine.record.HostConfig;
-import io.skep.image.ImageSource.Image;
 import io.skep.image.ImageStore;
 import io.skep.image.Images;
 import io.skep.image.NewImage;
@@ -30,7 +25,6 @@ import java.net.URI;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,14 +32,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,11 +47,9 @@ import org.slf4j.LoggerFactory;
 public final class Workbench implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Workbench.class);
     static final String LABEL = "io.skep.build";
-    private static final List<String> ALWAYS_MOUNTED = List.of("/etc/hosts", "/etc/resolv.conf");
-    private static final Duration OUTPUT_PATIENCE = Duration.ofSeconds(10);
 
     private final ContainerParts parts;
-    private final Containers containers;
+
     private final Images images;
     private final LayerCache cache;
     private final CacheFolders cacheFolders;
@@ -70,6 +57,7 @@ public final class Workbench implements AutoCloseable {
     private final Path folder;
     private final Lease lease;
     private final StepLayers made;
+    private final StepContainers programs;
     private final Set<String> freshFolders = ConcurrentHashMap.newKeySet();
     private final Map<String, Tree> bases = new ConcurrentHashMap<>();
     private final AtomicInteger socketCount = new AtomicInteger();
@@ -93,13 +81,15 @@ public final class Workbench implements AutoCloseable {
             throws IOException {
         this.cacheFolders = cacheFolders;
         this.parts = parts;
-        this.containers = containers;
+
         this.images = images;
         this.cache = cache;
         this.mounts = mounts;
         this.folder = Files.createDirectories(folder.resolve(UUID.randomUUID().toString()));
         this.lease = store.lease(purpose(this.folder));
         this.made = new StepLayers(parts.layers(), new Contents(parts.containerd()), lease, mounts);
+        this.programs = new StepContainers(
+                parts, containers, made, this.folder.getFileName().toString());
     }
 
     private static String purpose(Path folder) {
@@ -342,91 +332,11 @@ public final class Workbench implements AutoCloseable {
     public Ran run(Tree on, Use use, CreateContainer asked, List<String> secrets, Output.Listener listener)
             throws IOException, InterruptedException {
         if (secrets.isEmpty()) {
-            return runContainer(on, use, asked, null, listener);
+            return programs.run(on, use, asked, null, listener);
         }
         try (MountedRoot memory = memory()) {
-            return runContainer(on, use, asked, new SecretVariables(secrets, memory.path()), listener);
+            return programs.run(on, use, asked, new SecretVariables(secrets, memory.path()), listener);
         }
-    }
-
-    private Ran runContainer(
-            Tree on, Use use, CreateContainer asked, @Nullable SecretVariables secrets, Output.Listener listener)
-            throws IOException, InterruptedException {
-        CreateContainer marked = asked.toBuilder()
-                .setConfig(asked.getConfig().toBuilder()
-                        .putLabels(LABEL, folder.getFileName().toString()))
-                .build();
-
-        Container container = containers.create(
-                "",
-                marked,
-                new Image(
-                        asked.getConfig().getImage(),
-                        "",
-                        Config.getDefaultInstance(),
-                        on.chainId(),
-                        marked.getConfig().getImage()));
-        if (secrets != null) {
-            container.tellSecretly(secrets);
-        }
-        try {
-            List<Mount> snapshot = parts.layers().mounts(container.id());
-            List<String> places = missing(snapshot, asked.getHostConfig());
-            CountDownLatch heard = new CountDownLatch(1);
-            CompletableFuture<Integer> exit = container.when("next-exit");
-            try (Container.Attachment _ = container.attach(new Output.Listener() {
-                @Override
-                public void bytes(OutputStreamKind stream, byte[] bytes, int length)
-                        throws IOException, InterruptedException {
-                    listener.bytes(stream, bytes, length);
-                }
-
-                @Override
-                public void end() {
-                    listener.end();
-                    heard.countDown();
-                }
-            })) {
-                container.start();
-                int code = exit.get();
-                // Something that it left behind may hold its output open.
-                var _ = heard.await(OUTPUT_PATIENCE.toSeconds(), TimeUnit.SECONDS);
-                return code == 0 ? new Ran(0, made.take(on, use, container.id(), snapshot, places)) : new Ran(code, on);
-            } catch (ExecutionException e) {
-                throw new IOException("the program's end is not known: " + e.getCause(), e);
-            } catch (IOException | InterruptedException | RuntimeException e) {
-                throw e;
-            } catch (Exception e) {
-                throw new IOException(String.valueOf(e.getMessage()), e);
-            }
-        } finally {
-            remove(container);
-        }
-    }
-
-    /** A build that was given up leaves no container either. */
-    private void remove(Container container) throws InterruptedException {
-        boolean interrupted = Thread.interrupted();
-        try {
-            containers.remove(container, true, true);
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
-
-    /** Returns the places of mounts that are not there, and will be made; each before the folder it is in. */
-    private List<String> missing(List<Mount> snapshot, HostConfig host) throws IOException {
-        List<String> targets = new ArrayList<>(ALWAYS_MOUNTED);
-        targets.addAll(host.getTmpfsMap().keySet());
-        host.getMountsList().forEach(mount -> targets.add(mount.getTarget()));
-        RootFiles files = new RootFiles(snapshot);
-        List<String> missing = new ArrayList<>();
-        for (String target : targets) {
-            missing.addAll(files.missing(target));
-        }
-        return missing;
     }
 
     /**
@@ -516,6 +426,7 @@ public final class Workbench implements AutoCloseable {
         // A build that was given up must be cleared away as well, and its thread would be stopped at each step of that.
         boolean interrupted = Thread.interrupted();
         try {
+            programs.awaitRemovals();
             cache.release(lease);
             // First, as on a full disk containerd needs the room to end the lease.
             delete();

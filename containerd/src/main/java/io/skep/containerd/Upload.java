@@ -15,7 +15,7 @@ import java.util.Map;
 
 /** Bytes on their way into containerd's store. It takes one piece in while the next is made. */
 final class Upload extends OutputStream {
-    private static final int PIECE_BYTES = 512 << 10;
+    static final int PIECE_BYTES = 512 << 10;
 
     private final BlockingClientCall<WriteContentRequest, WriteContentResponse> call;
     private final WriteContentRequest whole;
@@ -65,9 +65,12 @@ final class Upload extends OutputStream {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-        for (int done = 0; done < length; done += PIECE_BYTES) {
-            piece = piece.concat(ByteString.copyFrom(bytes, offset + done, Math.min(PIECE_BYTES, length - done)));
-            if (piece.size() >= PIECE_BYTES) {
+        int done = 0;
+        while (done < length) {
+            int taken = Math.min(PIECE_BYTES - piece.size(), length - done);
+            piece = piece.concat(ByteString.copyFrom(bytes, offset + done, taken));
+            done += taken;
+            if (piece.size() == PIECE_BYTES) {
                 send(whole.toBuilder().setAction(WriteAction.WRITE), false);
             }
         }

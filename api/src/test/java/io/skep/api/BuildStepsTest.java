@@ -31,6 +31,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -221,6 +222,26 @@ class BuildStepsTest {
                 MountedRoot files = bench.open(bench.tree(served.engine.images().parts("able", "")))) {
             assertThat(LinuxFiles.extendedAttribute(files.path().resolve("server"), LinuxFiles.CAPABILITY))
                     .isEqualTo(bindsLowPorts);
+        }
+    }
+
+    @Test
+    void aBuildThatIsGivenUpWhileAProgramStartsLeavesNothing() throws Exception {
+        FutureTask<String> build = new FutureTask<>(() -> buildWithSecret("FROM bb\nRUN sleep 1000\n"));
+        try (LogCapture log = new LogCapture()) {
+            Thread builder = Thread.ofPlatform().start(build);
+            while (!build.isDone()
+                    && served.engine.containers().all().stream()
+                            .noneMatch(each -> each.record().getState().getSupposedToRun())) {
+                Thread.onSpinWait();
+            }
+
+            builder.interrupt();
+
+            assertThatThrownBy(build::get).hasCauseInstanceOf(InterruptedException.class);
+            assertThat(served.engine.containers().all()).isEmpty();
+            assertThat(log.others())
+                    .noneMatch(line -> line.contains("may be left") || line.contains("cannot be written"));
         }
     }
 

@@ -16,10 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +32,10 @@ final class StepContainers {
     private static final Logger LOG = LoggerFactory.getLogger(StepContainers.class);
     private static final List<String> ALWAYS_MOUNTED = List.of("/etc/hosts", "/etc/resolv.conf");
     private static final Duration OUTPUT_PATIENCE = Duration.ofSeconds(10);
+
+    /** An interrupt would break off a change to a container, and then each call that takes it back. */
+    private static final Executor UNINTERRUPTED =
+            change -> Thread.ofVirtual().name("build-container").start(change);
 
     private final ContainerParts parts;
     private final Containers containers;
@@ -50,7 +57,7 @@ final class StepContainers {
                 .setConfig(asked.getConfig().toBuilder().putLabels(Workbench.LABEL, build))
                 .build();
 
-        Container container = containers.create(
+        Container container = whole(() -> containers.create(
                 "",
                 marked,
                 new Image(
@@ -58,7 +65,7 @@ final class StepContainers {
                         "",
                         Config.getDefaultInstance(),
                         on.chainId(),
-                        marked.getConfig().getImage()));
+                        marked.getConfig().getImage())));
         if (secrets != null) {
             container.tellSecretly(secrets);
         }
@@ -80,7 +87,10 @@ final class StepContainers {
                     heard.countDown();
                 }
             })) {
-                container.start();
+                var _ = whole(() -> {
+                    container.start();
+                    return container;
+                });
                 int code = exit.get();
                 // Something that it left behind may hold its output open.
                 var _ = heard.await(OUTPUT_PATIENCE.toSeconds(), TimeUnit.SECONDS);
@@ -93,15 +103,22 @@ final class StepContainers {
                 throw new IOException(String.valueOf(e.getMessage()), e);
             }
         } finally {
-            // On a thread of its own, which nobody interrupts. The kernel takes its time over a network; the next step
-            // need not wait for that.
+            // The kernel takes its time over a network; the next step need not wait for that.
             boolean hasEnded = container.firstEnd().isDone();
-            CompletableFuture<Void> removal = CompletableFuture.runAsync(
-                    () -> remove(container), Thread.ofVirtual().name("build-removal")::start);
+            CompletableFuture<Void> removal = CompletableFuture.runAsync(() -> remove(container), UNINTERRUPTED);
             removals.add(removal);
             if (!hasEnded) {
                 removal.join();
             }
+        }
+    }
+
+    /** Makes a change to its end; an interrupt that comes meanwhile stays set. */
+    private static Container whole(Supplier<Container> change) {
+        try {
+            return CompletableFuture.supplyAsync(change, UNINTERRUPTED).join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException failure ? failure : e;
         }
     }
 

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -346,6 +347,15 @@ public final class Layers {
 
     public String snapshotter() {
         return snapshotter;
+    }
+
+    /** Returns the layers below that of an overlay, the topmost first; none for another kind of mount. */
+    public static List<Path> lowerFolders(Mount mount) {
+        return mount.getOptionsList().stream()
+                .filter(option -> option.startsWith(LOWER))
+                .flatMap(option -> Stream.of(option.substring(LOWER.length()).split(":", -1)))
+                .map(Path::of)
+                .toList();
     }
 
     /** Returns the folder that holds what is written to a snapshot. */

@@ -1,6 +1,7 @@
 package io.skep.engine;
 
 import io.skep.common.EngineException;
+import io.skep.containerd.Layers;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.file.ContainerUser;
 import io.skep.engine.file.Root;
@@ -246,27 +247,15 @@ public final class ContainerFiles {
         if (container.record().getState().getStatus() == ContainerStatus.DEAD) {
             throw EngineException.conflict("container " + container.id() + " is dead");
         }
-        Path upper = null;
-        List<Path> lower = new ArrayList<>();
-        for (Mount mount : parts.layers().mounts(container.id())) {
-            for (String option : mount.getOptionsList()) {
-                if (option.startsWith("upperdir=")) {
-                    upper = Path.of(option.substring("upperdir=".length()));
-                } else if (option.startsWith("lowerdir=")) {
-                    for (String each : option.substring("lowerdir=".length()).split(":", -1)) {
-                        lower.add(Path.of(each));
-                    }
-                }
-            }
-        }
-        if (upper == null) {
+        Mount mount = parts.layers().mounts(container.id()).getFirst();
+        if (!mount.getType().equals("overlay")) {
             throw new EngineException(
                     EngineException.Kind.NOT_IMPLEMENTED,
                     "the changes of a container can be told with the snapshotter overlayfs only");
         }
         List<FileChange> changes = new ArrayList<>();
         try {
-            collect(upper, lower, "", changes);
+            collect(Layers.writtenFolder(mount), Layers.lowerFolders(mount), "", changes);
         } catch (IOException e) {
             throw EngineException.internal("the changes cannot be read: " + e.getMessage(), e);
         }

@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 final class StepLayers {
     private static final String LOOSE = "application/vnd.skep.layer.loose";
     private static final String PACKED = MediaTypes.OCI_LAYER + "+gzip";
-    private static final String LOWER = "lowerdir=";
 
     private final Layers layers;
     private final Contents contents;
@@ -159,14 +158,12 @@ final class StepLayers {
 
     /** Packs the loose top of a tree; nothing when its files do not make the same archive any more. */
     Optional<Tree> ship(Tree on, Tree loose) throws IOException, InterruptedException {
-        for (String option : layers.view("read-" + UUID.randomUUID(), loose.chainId(), lease.interceptor())
-                .getFirst()
-                .getOptionsList()) {
-            if (option.startsWith(LOWER)) {
-                Tree packed = pack(on, Path.of(option.substring(LOWER.length()).split(":", 2)[0]));
-                return Optional.of(packed).filter(each -> each.diffIds().equals(loose.diffIds()));
-            }
-        }
-        return Optional.empty();
+        List<Path> folders =
+                Layers.lowerFolders(layers.view("read-" + UUID.randomUUID(), loose.chainId(), lease.interceptor())
+                        .getFirst());
+        return folders.isEmpty()
+                ? Optional.empty()
+                : Optional.of(pack(on, folders.getFirst()))
+                        .filter(each -> each.diffIds().equals(loose.diffIds()));
     }
 }

@@ -262,7 +262,7 @@ public final class RegistryStore {
     private Stored keep(String repository, RegistryDocument document, byte[] bytes, boolean sparse)
             throws IOException, InterruptedException {
         List<ContentDescriptor> manifests = sparse ? List.of() : document.manifests();
-        ContentDescriptor content = new ContentDescriptor(document.mediaType(), Digests.of(bytes), bytes.length);
+        ContentDescriptor content = ContentDescriptor.of(document.mediaType(), bytes);
         String key = key(repository, content.digest());
         Lease lease = Lease.permanent(store.containerd(), leaseId(key), Map.of(KEPT, key));
         List<ContentDescriptor> parts =

@@ -77,10 +77,7 @@ public final class LinuxFiles {
     static int create(Path path) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             int descriptor = call.call(OPEN, call.pointer(path), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-            if (descriptor < 0) {
-                throw call.failure("create " + path);
-            }
-            return descriptor;
+            return call.check(descriptor, "create " + path);
         }
     }
 

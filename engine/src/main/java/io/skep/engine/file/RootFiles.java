@@ -1,5 +1,6 @@
 package io.skep.engine.file;
 
+import io.skep.containerd.Layers;
 import io.skep.containerd.types.Mount;
 import io.skep.linux.FileNames;
 import java.io.IOException;
@@ -8,7 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -19,25 +22,17 @@ import java.util.Optional;
 public final class RootFiles {
     private static final int FILE_BYTES_MAX = 1 << 20;
 
-    private final List<Path> layers = new ArrayList<>();
+    /** What the layers have at the paths that were looked up, the topmost first. */
+    private final Map<String, List<Path>> stacks = new HashMap<>();
 
+    /** Takes a snapshot that was prepared for writing, as it is at this moment. */
     public RootFiles(List<Mount> mounts) {
+        List<Path> layers = new ArrayList<>();
         for (Mount mount : mounts) {
-            if (mount.getType().equals("overlay")) {
-                for (String option : mount.getOptionsList()) {
-                    if (option.startsWith("upperdir=")) {
-                        layers.addFirst(Path.of(option.substring("upperdir=".length())));
-                    } else if (option.startsWith("lowerdir=")) {
-                        for (String lower :
-                                option.substring("lowerdir=".length()).split(":", -1)) {
-                            layers.add(Path.of(lower));
-                        }
-                    }
-                }
-            } else {
-                layers.add(Path.of(mount.getSource()));
-            }
+            layers.add(Layers.writtenFolder(mount));
+            layers.addAll(Layers.lowerFolders(mount));
         }
+        stacks.put("", layers);
     }
 
     /** Returns the text of a file, or nothing when there is none. */
@@ -71,27 +66,34 @@ public final class RootFiles {
 
     /** Returns the topmost file of a path, unless that is the mark of a deleted one. */
     private Optional<Path> find(String path) throws IOException {
-        List<Path> stack = layers;
-        for (String name : path.split("/", -1)) {
-            List<Path> next = new ArrayList<>();
-            for (Path folder : stack) {
-                if (!Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
-                    break;
-                }
-                Path file = folder.resolve(FileNames.path(name));
-                if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-                    next.add(file);
-                }
-                if (TreeArchive.isOpaque(folder)) {
-                    break;
-                }
-            }
-            stack = next;
-        }
+        List<Path> stack = stack(path);
         return stack.isEmpty()
                         || TreeArchive.Status.of(stack.getFirst(), LinkOption.NOFOLLOW_LINKS)
                                 .isWhiteout()
                 ? Optional.empty()
                 : Optional.of(stack.getFirst());
+    }
+
+    private List<Path> stack(String path) throws IOException {
+        List<Path> known = stacks.get(path);
+        if (known != null) {
+            return known;
+        }
+        int slash = path.lastIndexOf('/');
+        List<Path> stack = new ArrayList<>();
+        for (Path folder : stack(path.substring(0, Math.max(0, slash)))) {
+            if (!Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+                break;
+            }
+            Path file = folder.resolve(FileNames.path(path.substring(slash + 1)));
+            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+                stack.add(file);
+            }
+            if (TreeArchive.isOpaque(folder)) {
+                break;
+            }
+        }
+        stacks.put(path, stack);
+        return stack;
     }
 }

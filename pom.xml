@@ -385,6 +385,9 @@
           <!-- The last one is read once in a JVM, by the first connection of any test; the program sets it by itself. -->
           <argLine>-XX:+UseSerialGC -Xmx1g -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.http.auth.tunneling.disabledSchemes=</argLine>
           <trimStackTrace>false</trimStackTrace>
+          <environmentVariables>
+            <JAVA_HOME>${java.home}</JAVA_HOME>
+          </environmentVariables>
         </configuration>
       </plugin>
       <plugin>

@@ -63,6 +63,9 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <!-- All other rooms are done by now or wait for this one. -->
+          <forkCount>2</forkCount>
+          <jvm>${maven.multiModuleProjectDirectory}/bin/lib/own-network/bin/java</jvm>
           <systemPropertyVariables>
             <skep.newer.docker>${skep.newer.docker}</skep.newer.docker>
           </systemPropertyVariables>

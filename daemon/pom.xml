@@ -63,5 +63,15 @@
         <filtering>true</filtering>
       </resource>
     </resources>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- All other rooms are done by now or wait for this one. -->
+          <forkCount>2</forkCount>
+          <jvm>${maven.multiModuleProjectDirectory}/bin/lib/own-network/bin/java</jvm>
+        </configuration>
+      </plugin>
+    </plugins>
   </build>
 </project>

@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The nodes of the cluster that build for platforms that this one has not, called as those are that run containers. */
@@ -35,12 +36,8 @@ final class ClusterBoards implements Boards {
             return List.of();
         }
         ClusterState state = cluster.local();
-        return state.nodes().values().stream()
-                .filter(node -> !node.getId().equals(self.status().nodeId())
-                        && node.getStatus().getState() == NodeStatus.State.READY
-                        && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE
-                        && SkepNodes.isSkep(node)
-                        && distance(node, platforms) != Platform.UNUSABLE)
+        return builders(state)
+                .filter(node -> distance(node, platforms) != Platform.UNUSABLE)
                 .sorted(Comparator.<Node>comparingInt(node -> distance(node, platforms))
                         .thenComparingInt(
                                 node -> state.tasksOfNode(node.getId()).size())
@@ -49,13 +46,38 @@ final class ClusterBoards implements Boards {
                 .toList();
     }
 
-    /** Says how well a node runs programs of all platforms: as well as of the worst. */
-    static int distance(Node node, Collection<Platform> platforms) {
+    @Override
+    public List<Platform> platforms() {
+        ClusterAccess cluster = self.cluster();
+        return cluster == null
+                ? List.of()
+                : builders(cluster.local())
+                        .flatMap(node -> platform(node).runnable().stream())
+                        .distinct()
+                        .sorted(Comparator.comparing(Platform::toString))
+                        .toList();
+    }
+
+    private Stream<Node> builders(ClusterState state) {
+        String own = self.status().nodeId();
+        return state.nodes().values().stream()
+                .filter(node -> !node.getId().equals(own)
+                        && node.getStatus().getState() == NodeStatus.State.READY
+                        && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE
+                        && SkepNodes.isSkep(node));
+    }
+
+    private static Platform platform(Node node) {
         String machine = node.getDescription().getPlatform().getArchitecture();
-        Platform own = new Platform(
+        return new Platform(
                 node.getDescription().getPlatform().getOs(),
                 machine.startsWith("armv") ? "arm" : machine,
                 machine.startsWith("armv") ? machine.substring("arm".length(), "armv7".length()) : "");
+    }
+
+    /** Says how well a node runs programs of all platforms: as well as of the worst. */
+    private static int distance(Node node, Collection<Platform> platforms) {
+        Platform own = platform(node);
         return platforms.stream()
                 .mapToInt(each -> own.distance(each, true))
                 .max()

@@ -64,6 +64,17 @@ class ClusterBoardsTest {
             assertThat(having("linux/arm/v6")).containsExactly("pi1", "pi2", "pi4");
             assertThat(having("linux/arm64", "linux/arm/v7")).containsExactly("pi4");
             assertThat(having("linux/arm64", "linux/amd64")).isEmpty();
+            assertThat(new ClusterBoards(self).platforms())
+                    .map(Platform::toString)
+                    .containsExactly(
+                            "linux/386",
+                            "linux/amd64",
+                            "linux/arm/v5",
+                            "linux/arm/v6",
+                            "linux/arm/v7",
+                            "linux/arm/v8",
+                            "linux/arm64",
+                            "linux/riscv64");
         }
     }
 }

@@ -5,9 +5,13 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Whether programs of another platform run here, as the kernel lets an emulator run them (binfmt_misc). */
 public final class Emulation {
@@ -43,7 +47,7 @@ public final class Emulation {
      */
     public static void require(Plan plan, String elsewhere) {
         plan.programs().forEach((platform, lines) -> {
-            if (!isNative(platform) && !isEmulated(platform.architecture(), HANDLERS)) {
+            if (!isNative(platform) && !emulated(HANDLERS).contains(platform.architecture())) {
                 throw new BuildException(
                         "RUN needs the platform " + platform + ", which this board (" + Platform.host()
                                 + ") has not and does not emulate; " + elsewhere
@@ -53,19 +57,31 @@ public final class Emulation {
         });
     }
 
-    static boolean isEmulated(String architecture, Path handlers) {
-        String machine = MACHINES.getOrDefault(architecture, "");
+    /** Returns the platforms whose programs run here: the board's own first, the emulated ones last. */
+    public static List<Platform> platforms() {
+        return Stream.concat(
+                        Platform.host().runnable().stream(),
+                        emulated(HANDLERS).stream().map(each -> new Platform("linux", each, "")))
+                .toList();
+    }
+
+    /** Returns the architectures that have a handler. */
+    static List<String> emulated(Path handlers) {
+        Set<String> machines = new HashSet<>();
         try (DirectoryStream<Path> all = Files.newDirectoryStream(handlers, each -> !each.endsWith("register"))) {
             for (Path handler : all) {
                 String text = Files.readString(handler);
                 Matcher magic = MAGIC.matcher(text);
-                if (text.startsWith("enabled") && magic.find() && magic.group(1).equals(machine)) {
-                    return true;
+                if (text.startsWith("enabled") && magic.find()) {
+                    machines.add(magic.group(1));
                 }
             }
         } catch (IOException e) {
             // The kernel has no such thing, or it is not mounted.
         }
-        return false;
+        return MACHINES.keySet().stream()
+                .filter(each -> machines.contains(MACHINES.get(each)))
+                .sorted()
+                .toList();
     }
 }

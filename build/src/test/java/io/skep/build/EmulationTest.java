@@ -19,12 +19,11 @@ class EmulationTest {
                 mask ffffffffffffff00fffffffffffffffffeffffff
                 """;
         Files.writeString(handlers.resolve("status"), "enabled\n");
-        assertThat(Emulation.isEmulated("arm64", handlers)).isFalse();
+        assertThat(Emulation.emulated(handlers)).isEmpty();
         Files.writeString(handlers.resolve("any-name"), "enabled\n" + text);
-        assertThat(Emulation.isEmulated("arm64", handlers)).isTrue();
-        assertThat(Emulation.isEmulated("arm", handlers)).isFalse();
+        assertThat(Emulation.emulated(handlers)).containsExactly("arm64");
         Files.writeString(handlers.resolve("any-name"), "disabled\n" + text);
-        assertThat(Emulation.isEmulated("arm64", handlers)).isFalse();
-        assertThat(Emulation.isEmulated("arm64", handlers.resolve("none"))).isFalse();
+        assertThat(Emulation.emulated(handlers)).isEmpty();
+        assertThat(Emulation.emulated(handlers.resolve("none"))).isEmpty();
     }
 }

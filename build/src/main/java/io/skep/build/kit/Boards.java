@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Map;
 
 /** The other boards of a cluster, which build for the platforms that this one has not. */
-@FunctionalInterface
 public interface Boards {
+    /** Returns the platforms whose programs any of them runs. */
+    List<Platform> platforms();
+
     /** Returns those that run programs of all these platforms, the best first. */
     List<Board> having(Collection<Platform> platforms);
 

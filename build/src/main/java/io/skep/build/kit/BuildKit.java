@@ -64,7 +64,7 @@ public final class BuildKit implements AutoCloseable {
                 // gRPC sets it for each connection, and Netty warns that this kind has no such option.
                 .withChildOption(ChannelOption.SO_KEEPALIVE, null)
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
-                .addService(new ControlService(engine, builds))
+                .addService(new ControlService(engine, builds, boards))
                 .addService(new GatewayService(builds))
                 .intercept(new ServerInterceptor() {
                     @Override

@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.skep.build.CacheSelection;
+import io.skep.build.Emulation;
 import io.skep.buildkit.control.BuildHistoryEvent;
 import io.skep.buildkit.control.BuildHistoryRequest;
 import io.skep.buildkit.control.BuildkitVersion;
@@ -28,13 +29,13 @@ import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.engine.Engine;
 import io.skep.engine.Workbench;
-import io.skep.image.oci.Platform;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** What clients ask of the builder as a whole: builds from their begin to their end. */
 final class ControlService extends ControlGrpc.ControlImplBase {
@@ -45,8 +46,10 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     private final Engine engine;
     private final KitBuilds builds;
+    private final @Nullable Boards boards;
 
-    ControlService(Engine engine, KitBuilds builds) {
+    ControlService(Engine engine, KitBuilds builds, @Nullable Boards boards) {
+        this.boards = boards;
         this.engine = engine;
         this.builds = builds;
     }
@@ -77,9 +80,22 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 .orElse("");
     }
 
+    /** Returns what can be built for. Clients take the first for the builder's own. */
+    private List<io.skep.buildkit.control.Platform> platforms() {
+        return Stream.concat(
+                        Emulation.platforms().stream(), boards == null ? Stream.empty() : boards.platforms().stream())
+                .distinct()
+                .map(each -> io.skep.buildkit.control.Platform.newBuilder()
+                        .setOs(each.os())
+                        .setArchitecture(each.architecture())
+                        .setVariant(each.variant())
+                        .build())
+                .toList();
+    }
+
     @Override
     public void listWorkers(ListWorkersRequest request, StreamObserver<ListWorkersResponse> client) {
-        Platform host = Platform.host();
+
         answer(
                 client,
                 ListWorkersResponse.newBuilder()
@@ -89,10 +105,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                                 // By it clients know what this builder can do beside images for its own store.
                                 .putLabels("org.mobyproject.buildkit.worker.snapshotter", "skep")
                                 .putLabels("org.mobyproject.buildkit.worker.moby.host-gateway-ip", hostGateway())
-                                .addPlatforms(io.skep.buildkit.control.Platform.newBuilder()
-                                        .setOs(host.os())
-                                        .setArchitecture(host.architecture())
-                                        .setVariant(host.variant())))
+                                .addAllPlatforms(platforms()))
                         .build());
     }
 

@@ -160,6 +160,14 @@ public record Platform(String os, String architecture, String variant, String ve
         return place < 0 ? UNUSABLE : place;
     }
 
+    /** Returns the platforms whose programs run on this one, itself first. */
+    public List<Platform> runnable() {
+        return usable(true).stream()
+                .map(each -> each.split("/", 2))
+                .map(parts -> new Platform(os, parts[0], parts[1]))
+                .toList();
+    }
+
     private boolean versionMatches(String other) {
         if (version.isEmpty() || other.isEmpty()) {
             return true;

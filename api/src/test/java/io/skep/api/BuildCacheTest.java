@@ -142,7 +142,7 @@ class BuildCacheTest {
                         + " exit 7\nFROM bb AS two\nRUN --mount=type=cache,id=fail,target=/c touch /c/two; sleep 1000\n"
                         + "FROM scratch\nCOPY --from=one /one /\nCOPY --from=two /two /\n");
         assertThat(docker.run("buildx", "build", context.toString()).err()).contains("exit code: 7");
-        assertThat(docker.ok("ps", "-aq")).isEmpty();
+        assertThat(served.engine.containers().all()).isEmpty();
     }
 
     @Test

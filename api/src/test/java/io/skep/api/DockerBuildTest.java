@@ -200,7 +200,7 @@ class DockerBuildTest {
     }
 
     private void leavesNothing() throws Exception {
-        assertThat(docker.ok("ps", "-aq")).isEmpty();
+        assertThat(served.engine.containers().all()).isEmpty();
         assertThat(served.folder.resolve("data/engine/builds")).isEmptyDirectory();
         assertThat(served.folder.resolve("run/builds")).isEmptyDirectory();
     }

@@ -76,8 +76,9 @@ class ClusterImagesTest {
                         "--insecure-registry",
                         registry.address());
         swarm.join(lab.host(4), "worker");
-        Path plugins = Files.createDirectories(lab.state().resolve("docker-config/cli-plugins"));
-        Files.createSymbolicLink(plugins.resolve("docker-buildx"), Lab.buildx());
+        lab.installBuildx();
+        assertThat(manager.docker("buildx", "inspect").expect())
+                .containsPattern("Platforms: +linux/amd64, .*linux/arm64");
         Path folder = Files.createDirectories(lab.state().resolve("platforms"));
         Files.writeString(folder.resolve("word"), "honey\n");
         Files.writeString(folder.resolve("Dockerfile"), """
@@ -119,10 +120,9 @@ class ClusterImagesTest {
         Shell.Result failed = manager.docker(build);
 
         assertThat(failed.expectFailure()).contains("Dockerfile:8", ">>> RUN ! $FAIL", "exit code: 1");
-        assertThat(lab.host(4)
-                        .docker("ps", "-aq", "--filter", "label=io.skep.build")
-                        .expect())
-                .isEmpty();
+        // Only containerd lists the containers of builds.
+        assertThat(lab.host(4).containerd("containers", "ls", "-q"))
+                .isSubsetOf(lab.host(4).docker("ps", "-aq", "--no-trunc").lines());
     }
 
     private static void create(Host manager, String name, String image) {

@@ -219,4 +219,12 @@ final class Host {
     private String hosts(String verb) {
         return lab.hosts(verb, String.valueOf(number));
     }
+
+    /** Returns the lines that ctr prints about Skep's own containerd. */
+    List<String> containerd(String... arguments) {
+        List<String> command =
+                new ArrayList<>(List.of("ctr", "--address=/run/skep/containerd/containerd.sock", "--namespace=skep"));
+        command.addAll(List.of(arguments));
+        return exec(command.toArray(String[]::new)).lines();
+    }
 }

@@ -1,5 +1,6 @@
 package io.skep.e2e;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -126,6 +127,12 @@ final class Lab implements AutoCloseable {
         command.add(name);
         hosts(command.toArray(String[]::new));
         return file;
+    }
+
+    /** Gives the command line its plugin, so that it builds through the door of BuildKit. */
+    void installBuildx() throws IOException {
+        Path plugins = Files.createDirectories(state().resolve("docker-config/cli-plugins"));
+        Files.createSymbolicLink(plugins.resolve("docker-buildx"), buildx());
     }
 
     static Path buildx() {

@@ -20,10 +20,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -103,6 +105,7 @@ public final class RaftNode implements AutoCloseable {
     private final List<Runnable> memberListeners = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final List<Thread> threads = new ArrayList<>();
+    private final Queue<Thread> snapshotWriters = new ConcurrentLinkedQueue<>();
     private volatile Leadership leadership = new Leadership(0, null, false);
     private volatile List<Member> members = List.of();
     private volatile boolean stopping;
@@ -299,8 +302,14 @@ public final class RaftNode implements AutoCloseable {
             }
         }
         stop();
+        join(threads);
+        // After the state thread, which starts them. Whoever closes may delete the folder next, or open it again.
+        join(snapshotWriters);
+    }
+
+    private static void join(Iterable<Thread> ending) {
         boolean interrupted = false;
-        for (Thread thread : threads) {
+        for (Thread thread : ending) {
             while (thread.isAlive() && thread != Thread.currentThread()) {
                 try {
                     thread.join();
@@ -515,6 +524,8 @@ public final class RaftNode implements AutoCloseable {
                 ReplicatedState.Frozen frozen = state.freeze();
                 Thread writer = new Thread(() -> write(take, frozen), "raft-snapshot");
                 writer.setDaemon(true);
+                snapshotWriters.removeIf(each -> !each.isAlive());
+                snapshotWriters.add(writer);
                 writer.start();
             }
             case Completed completed -> settle(completed.ticket(), completed.index(), null);

@@ -12,6 +12,8 @@ import java.util.List;
 final class ListState implements ReplicatedState {
     private final List<ByteString> entries = new ArrayList<>();
 
+    volatile Runnable beforeWriting = () -> {};
+
     synchronized List<ByteString> entries() {
         return List.copyOf(entries);
     }
@@ -29,6 +31,7 @@ final class ListState implements ReplicatedState {
     public Frozen freeze() {
         List<ByteString> frozen = entries();
         return out -> {
+            beforeWriting.run();
             DataOutputStream data = new DataOutputStream(out);
             data.writeInt(frozen.size());
             for (ByteString entry : frozen) {

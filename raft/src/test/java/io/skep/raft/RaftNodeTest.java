@@ -9,6 +9,7 @@ import io.skep.raft.RaftNode.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
@@ -341,6 +343,28 @@ final class RaftNodeTest {
         }
         assertThat(failed).isTrue();
         propose("next term");
+    }
+
+    @Test
+    void closingWaitsForASnapshotThatIsBeingWritten() throws Exception {
+        CompletableFuture<Thread> writer = new CompletableFuture<>();
+        Semaphore mayWrite = new Semaphore(0);
+        start("a", "a:1", RaftNode::bootstrap);
+        state("a").beforeWriting = () -> {
+            writer.complete(Thread.currentThread());
+            mayWrite.acquireUninterruptibly();
+        };
+        while (!writer.isDone()) {
+            propose("x".repeat(10_000));
+        }
+
+        Thread closing = Thread.ofPlatform().start(node("a")::close);
+        boolean closedEarly = closing.join(Duration.ofMillis(500));
+        mayWrite.release();
+        closing.join();
+
+        assertThat(closedEarly).isFalse();
+        assertThat(writer.get().isAlive()).isFalse();
     }
 
     private RaftNode node(String id) {

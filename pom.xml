@@ -38,11 +38,14 @@
     <module>simulation</module>
     <module>load</module>
     <module>e2e</module>
+    <module>lint</module>
   </modules>
 
   <properties>
     <!-- Root file system of a second Docker, which bin/test fetches. -->
     <skep.newer.docker>/var/cache/skep-tests/docker-forky</skep.newer.docker>
+    <!-- Most tests are over before the optimizing compiler pays; rooms whose tests compute for long say 4. -->
+    <skep.test.tier>1</skep.test.tier>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -352,29 +355,14 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.14.0</version>
         <configuration>
-          <!-- In Maven's own JVM (.mvn/jvm.config), which has the compiler and its checks loaded after the first room. -->
+          <!-- In Maven's own JVM, whose compiler is warm after the first room. Error Prone and NullAway run in bin/lint. -->
           <fork>false</fork>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
           <failOnWarning>true</failOnWarning>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-this-escape,-try,-exports,-requires-automatic,-classfile,-path</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:TreatGeneratedAsUnannotated=true -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.*</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
       <plugin>
@@ -383,7 +371,7 @@
         <configuration>
           <failIfNoTests>false</failIfNoTests>
           <!-- The last one is read once in a JVM, by the first connection of any test; the program sets it by itself. -->
-          <argLine>-XX:+UseSerialGC -Xmx1g -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.http.auth.tunneling.disabledSchemes=</argLine>
+          <argLine>-XX:+UseSerialGC -Xmx1g -XX:TieredStopAtLevel=${skep.test.tier} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.http.auth.tunneling.disabledSchemes=</argLine>
           <trimStackTrace>false</trimStackTrace>
           <environmentVariables>
             <JAVA_HOME>${java.home}</JAVA_HOME>

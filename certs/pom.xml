@@ -11,6 +11,10 @@
   <artifactId>certs</artifactId>
   <description>X.509: roots, leaf certificates, join tokens, client bundles, renewal.</description>
 
+  <properties>
+    <skep.test.tier>4</skep.test.tier>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>

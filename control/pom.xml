@@ -44,7 +44,7 @@
             <!-- The benchmarks of bin/benchmark are among the tests, for they look into the room. -->
             <id>default-testCompile</id>
             <configuration>
-              <annotationProcessorPaths combine.children="append">
+              <annotationProcessorPaths>
                 <path>
                   <groupId>org.openjdk.jmh</groupId>
                   <artifactId>jmh-generator-annprocess</artifactId>

@@ -11,6 +11,10 @@
   <artifactId>raft</artifactId>
   <description>The replicated log: a deterministic Raft core and its files.</description>
 
+  <properties>
+    <skep.test.tier>4</skep.test.tier>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>

@@ -55,11 +55,7 @@
         <!-- All code here is generated: no checks, no warnings of ours. -->
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration combine.self="override">
-          <fork>true</fork>
           <release>25</release>
-          <compilerArgs>
-            <arg>-J-XX:+UseSerialGC</arg>
-          </compilerArgs>
         </configuration>
       </plugin>
     </plugins>

@@ -95,7 +95,6 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public void listWorkers(ListWorkersRequest request, StreamObserver<ListWorkersResponse> client) {
-
         answer(
                 client,
                 ListWorkersResponse.newBuilder()

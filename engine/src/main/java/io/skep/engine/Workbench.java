@@ -113,7 +113,8 @@ public final class Workbench implements AutoCloseable {
         if (Files.isDirectory(folder)) {
             try (DirectoryStream<Path> builds = Files.newDirectoryStream(folder)) {
                 for (Path build : builds) {
-                    store.lease(purpose(build)).endAll(purpose(build), false);
+                    // At once: an idle containerd may not collect again for long.
+                    store.lease(purpose(build)).endAll(purpose(build), true);
                 }
             }
             AtomicFiles.deleteTree(folder);

@@ -2,12 +2,14 @@ package io.skep.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.NodeConditions;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.Workbench;
 import io.skep.linux.AtomicFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -21,7 +23,7 @@ class BuildLeftoversTest {
         Path files = folder.resolve("data/engine/builds");
         Path mounts = folder.resolve("run/builds");
         try {
-            try (Engine engine = new Engine(settings)) {
+            try (Engine engine = new Engine(settings, new NodeConditions(InstantSource.system()))) {
                 Workbench cutOff = engine.workbench();
                 var _ = cutOff.cover(Files.createDirectory(cutOff.folder().resolve("context")));
                 var _ = cutOff.memory();
@@ -29,7 +31,7 @@ class BuildLeftoversTest {
             assertThat(files).isNotEmptyDirectory();
             assertThat(mounts).isNotEmptyDirectory();
 
-            try (Engine engine = new Engine(settings)) {
+            try (Engine engine = new Engine(settings, new NodeConditions(InstantSource.system()))) {
                 assertThat(engine.containers().all()).isEmpty();
                 assertThat(files).doesNotExist();
                 assertThat(mounts).isEmptyDirectory();

@@ -1,5 +1,6 @@
 package io.skep.api;
 
+import io.skep.common.NodeConditions;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.record.HostConfig;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +41,7 @@ final class ServedEngine implements AutoCloseable {
 
     ServedEngine(String cgroupParent, FakeNode node, Path parent) throws IOException {
         folder = Files.createTempDirectory(parent, "skep-api");
-        engine = new Engine(settings(folder, cgroupParent));
+        engine = new Engine(settings(folder, cgroupParent), new NodeConditions(InstantSource.system()));
         server = new ApiServer(ApiServerTest.engine(folder), node, engine);
         server.listen(new ListenAddress.Unix(socket(), ""));
         address = (InetSocketAddress)

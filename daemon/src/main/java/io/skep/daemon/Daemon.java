@@ -6,6 +6,8 @@ import io.skep.api.AuditLog;
 import io.skep.api.ContainerCalls;
 import io.skep.api.EngineInfo;
 import io.skep.common.EngineException;
+import io.skep.common.NodeCondition;
+import io.skep.common.NodeConditions;
 import io.skep.daemon.config.Configuration;
 import io.skep.daemon.config.Configuration.LogLevel;
 import io.skep.daemon.config.Configuration.TlsMode;
@@ -27,6 +29,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Executors;
@@ -64,6 +67,7 @@ final class Daemon {
     private final Deque<Part> parts = new ArrayDeque<>();
     private final ScheduledExecutorService housekeeping = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("housekeeping").factory());
+    private final NodeConditions conditions = new NodeConditions(Clock.systemUTC());
     private final LoadedConfiguration atStart;
     private volatile Configuration configuration;
     private String withoutExecutor = "";
@@ -108,6 +112,7 @@ final class Daemon {
 
     private void start() throws StartException {
         atStart.file().ifPresent(file -> LOG.info("configuration read from {}", file));
+        conditions.listen(Daemon::logConditions);
 
         DataFolder dataFolder = keep("data-root", DataFolder.open(configuration.dataRoot()));
         DataFolder.create(configuration.execRoot(), "rwx--x--x", "exec-root");
@@ -169,7 +174,7 @@ final class Daemon {
                 wanted.containers(),
                 wanted.buildCacheBytes());
         try {
-            return keep("engine", new Engine(settings));
+            return keep("engine", new Engine(settings, conditions));
         } catch (EngineException | IOException e) {
             withoutExecutor = WITHOUT_EXECUTOR + String.valueOf(e.getMessage()).replaceAll("[^ -~]", "?");
             LOG.warn("this node runs no containers, as with engine \"none\": {}", e.getMessage());
@@ -202,6 +207,7 @@ final class Daemon {
                 lanNames(),
                 new ContainerCalls(engine),
                 swarm.dockerDataRoot(),
+                conditions,
                 Clock.systemUTC());
     }
 
@@ -248,7 +254,18 @@ final class Daemon {
 
     private List<String> warnings() {
         ServerCertificates current = certificates;
-        return current == null ? List.of() : current.expiryWarnings(Instant.now());
+        List<String> warnings = new ArrayList<>(current == null ? List.of() : current.expiryWarnings(Instant.now()));
+        conditions
+                .all()
+                .forEach(active -> warnings.add("WARNING: " + active.condition().text()));
+        return warnings;
+    }
+
+    private static void logConditions(List<NodeCondition> raised, List<NodeCondition> cleared) {
+        raised.forEach(
+                condition -> LOG.warn("node condition {}: {}", condition.type().id(), condition.text()));
+        cleared.forEach(condition ->
+                LOG.info("node condition {} cleared: {}", condition.type().id(), condition.message()));
     }
 
     private <T extends AutoCloseable> T keep(String name, T resource) {

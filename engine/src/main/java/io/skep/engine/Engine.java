@@ -8,6 +8,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.skep.common.EngineException;
+import io.skep.common.NodeConditions;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.ContainerdProcess;
 import io.skep.containerd.Layers;
@@ -89,6 +90,7 @@ public final class Engine implements AutoCloseable {
             ImageStore store) {}
 
     private final EngineSettings settings;
+    private final NodeConditions conditions;
     private final ControlGroupParent cgroupParent;
     private final EngineEvents events = new EngineEvents();
     private final @Nullable ContainerdProcess process;
@@ -115,7 +117,8 @@ public final class Engine implements AutoCloseable {
      *
      * @throws EngineException UNAVAILABLE when this machine has not what an engine needs, with the way out
      */
-    public Engine(EngineSettings settings) throws IOException {
+    public Engine(EngineSettings settings, NodeConditions conditions) throws IOException {
+        this.conditions = conditions;
         this.settings = settings;
         cacheFolders = new CacheFolders(
                 settings.dataRoot().resolve("engine").resolve("build-folders"),
@@ -153,6 +156,10 @@ public final class Engine implements AutoCloseable {
             }
         }
         executor.execute(this::start);
+    }
+
+    public NodeConditions conditions() {
+        return conditions;
     }
 
     private static void requireLinux() {

@@ -3,6 +3,7 @@ package io.skep.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.NodeConditions;
 import io.skep.containerd.Tar;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.PortBindings;
@@ -13,6 +14,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -51,10 +53,11 @@ final class EngineTest {
 
     @Test
     void anEngineUsesItsOwnContainerdOrOneThatIsThere() throws Exception {
-        try (Engine own = new Engine(settings("own", ""))) {
+        try (Engine own = new Engine(settings("own", ""), new NodeConditions(InstantSource.system()))) {
             assertThat(own.containers().all()).isEmpty();
             String socket = folder.resolve("own/run/containerd/containerd.sock").toString();
-            try (Engine guest = new Engine(settings("guest", "unix://" + socket))) {
+            try (Engine guest =
+                    new Engine(settings("guest", "unix://" + socket), new NodeConditions(InstantSource.system()))) {
                 assertThat(guest.containers().all()).isEmpty();
             }
             assertThat(own.containers().all()).isEmpty();
@@ -66,17 +69,19 @@ final class EngineTest {
         String group = "/" + folder.getFileName();
         HostTraces before = HostTraces.of(group);
         EngineSettings usual = settings("passing", "");
-        try (Engine engine = new Engine(new EngineSettings(
-                usual.dataRoot(),
-                usual.execRoot(),
-                "",
-                usual.runtimes(),
-                usual.defaultRuntime(),
-                group,
-                usual.registries(),
-                usual.networks(),
-                usual.containers(),
-                usual.buildCacheBytes()))) {
+        try (Engine engine = new Engine(
+                new EngineSettings(
+                        usual.dataRoot(),
+                        usual.execRoot(),
+                        "",
+                        usual.runtimes(),
+                        usual.defaultRuntime(),
+                        group,
+                        usual.registries(),
+                        usual.networks(),
+                        usual.containers(),
+                        usual.buildCacheBytes()),
+                new NodeConditions(InstantSource.system()))) {
             byte[] root = new Tar()
                     .directory("bin")
                     .executable("bin/busybox", Files.readAllBytes(Path.of("/bin/busybox")))
@@ -104,7 +109,8 @@ final class EngineTest {
     @Test
     void anEngineWithoutContainerdSaysWhatToDo() {
         String socket = folder.resolve("none.sock").toString();
-        assertThatThrownBy(() -> new Engine(settings("lost", socket)).close())
+        assertThatThrownBy(
+                        () -> new Engine(settings("lost", socket), new NodeConditions(InstantSource.system())).close())
                 .hasMessage("there is no containerd at " + socket + ": start it, or take the key containerd out so that"
                         + " skepd starts one of its own");
     }

@@ -2,6 +2,7 @@ package io.skep.daemon.node;
 
 import io.skep.agent.Executor;
 import io.skep.api.ContainerCalls;
+import io.skep.common.NodeConditions;
 import io.skep.wire.GenericResource;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param lanNames answers the machines around the swarm for names; null on a node that does not
  * @param calls answers managers that ask for the containers of this node
  * @param dockerDataRoot of a Docker Engine on this machine that is to reach the cluster's registry
+ * @param conditions the problems of this node, which it reports to the managers
  */
 public record NodeSettings(
         Path dataRoot,
@@ -40,6 +42,7 @@ public record NodeSettings(
         @Nullable LanNames lanNames,
         ContainerCalls calls,
         Optional<Path> dockerDataRoot,
+        NodeConditions conditions,
         InstantSource clock) {
     public NodeSettings {
         genericResources = List.copyOf(genericResources);

@@ -11,6 +11,7 @@ import io.skep.certs.NodeCredentialStore.Stored;
 import io.skep.certs.NodeCredentials;
 import io.skep.certs.RootCertificateAuthority;
 import io.skep.certs.TrustRoot;
+import io.skep.common.NodeConditions;
 import io.skep.control.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -94,6 +95,7 @@ final class Hosts implements AutoCloseable {
                 null,
                 new ContainerCalls(null),
                 Optional.empty(),
+                new NodeConditions(InstantSource.system()),
                 InstantSource.system()));
         node.start();
         running.put(host, node);

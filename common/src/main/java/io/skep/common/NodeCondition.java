@@ -1,0 +1,35 @@
+package io.skep.common;
+
+import java.util.Locale;
+
+/**
+ * A problem that keeps a node from doing its job.
+ *
+ * @param subject tells conditions of one type apart, such as a port, a directory or another node's address; may be
+ *     empty
+ * @param message what is wrong and why. It must not change while the problem stays the same, because each change is
+ *     written to the Raft log
+ * @param fix what the operator can do; commands go on lines of their own
+ */
+public record NodeCondition(Type type, String subject, String message, String fix) {
+    /** The kinds of problem. Their ids are part of the API. */
+    public enum Type {
+        ADDRESS,
+        CLOCK_SKEW,
+        DATA_PATH,
+        DISK_FULL,
+        DUPLICATE_IDENTITY,
+        PORT_CONFLICT,
+        REPAIR_FAILED,
+        SUBNET_COLLISION;
+
+        public String id() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** The message and the fix as one text. */
+    public String text() {
+        return fix.isEmpty() ? message : message + "; fix: " + fix;
+    }
+}

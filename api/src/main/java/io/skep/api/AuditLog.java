@@ -1,5 +1,6 @@
 package io.skep.api;
 
+import io.skep.common.ControlCharacters;
 import io.skep.common.JsonTree;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -144,7 +145,7 @@ public final class AuditLog {
      */
     void add(@Nullable ApiCaller caller, String from, String route, String object, int status) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
-        byte[] line = JsonOut.object(out -> {
+        byte[] json = JsonOut.object(out -> {
             out.text("time", now.toString());
             out.text("user", caller == null ? "" : caller.getName());
             out.texts("groups", caller == null ? List.of() : caller.getGroupsList());
@@ -153,9 +154,10 @@ public final class AuditLog {
             out.text("object", object);
             out.number("status", status);
         });
-        copy.send(now, new String(line, StandardCharsets.UTF_8));
+        String line = ControlCharacters.escape(new String(json, StandardCharsets.UTF_8));
+        copy.send(now, line);
         try {
-            write(status >= 400 && status < 500 ? refusals : changes, line);
+            write(status >= 400 && status < 500 ? refusals : changes, line.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             LOG.error("What {} was asked cannot be written to {}: {}", route, file, e.getMessage());
         }

@@ -38,6 +38,22 @@ class AuditLogTest {
     }
 
     @Test
+    void controlAndBidirectionalCharactersAreEscapedInTheFileAndForSyslog() throws Exception {
+        Path file = folder.resolve("audit.log");
+        List<String> sent = new ArrayList<>();
+        AuditLog log = new AuditLog(file, (_, line) -> sent.add(line));
+        String name = "a\u009b" + Character.toString(0x202e);
+        log.add(ANNA, "10.0.0.7", "DELETE /services/{id}", name, 200);
+
+        assertThat(Files.readAllLines(file))
+                .isEqualTo(sent)
+                .singleElement()
+                .asString()
+                .containsIgnoringCase("\"object\":\"a\\u009b\\u202e\"");
+        assertThat(log.last(1, _ -> true).getFirst().get("object")).isEqualTo(name);
+    }
+
+    @Test
     void oldFilesAreKeptToANumberAndReadOn() throws Exception {
         Path file = folder.resolve("audit.log");
         AuditLog log = new AuditLog(file, 1000, (_, _) -> {});

@@ -29,7 +29,15 @@ public final class Main implements Runnable {
     }
 
     static int run(Terminal terminal, String... arguments) {
-        CommandLine line = new CommandLine(new Main())
+        int code = commandLine(terminal).execute(arguments);
+        terminal.out().flush();
+        terminal.err().flush();
+        return code;
+    }
+
+    static CommandLine commandLine(Terminal raw) {
+        Terminal terminal = raw.escaping();
+        return new CommandLine(new Main())
                 .addSubcommand(AccessCommand.commandLine(terminal))
                 .addSubcommand(CertsCommand.commandLine(terminal))
                 .addSubcommand(ConfigCommand.commandLine(terminal))
@@ -40,15 +48,12 @@ public final class Main implements Runnable {
                 .addSubcommand(new DashboardCommand(terminal, System.in))
                 .addSubcommand("up", ofScript("Makes a whole cluster on this machine and says how to use it."))
                 .addSubcommand("down", ofScript("Removes that cluster and all its data."))
-                .setOut(terminal.out())
+                // Only help texts go here, which picocli colours with escape sequences.
+                .setOut(raw.out())
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
                 .setParameterExceptionHandler(Failures::misused)
                 .setExecutionExceptionHandler(Failures::failed);
-        int code = line.execute(arguments);
-        terminal.out().flush();
-        terminal.err().flush();
-        return code;
     }
 
     /** What bin/skep does before it becomes this program, and what is here for the help alone. */

@@ -34,6 +34,16 @@ record Terminal(
                 Terminal::askConsole);
     }
 
+    /** Returns this terminal with streams that escape control characters. */
+    Terminal escaping() {
+        return new Terminal(
+                new PrintWriter(new EscapingWriter(out), true),
+                new PrintWriter(new EscapingWriter(err), true),
+                environment,
+                clock,
+                secrets);
+    }
+
     // Whether there is a console object where nobody sits has changed twice: not before JDK 22, not since JDK 25.
     @SuppressWarnings("SystemConsoleNull")
     private static char[] askConsole(String question) throws CredentialException {

@@ -1,5 +1,6 @@
 package io.skep.daemon;
 
+import io.skep.common.ControlCharacters;
 import io.skep.daemon.config.Configuration;
 import io.skep.daemon.config.Configuration.LogFormat;
 import io.skep.daemon.config.Configuration.LogLevel;
@@ -164,7 +165,8 @@ public final class StandardErrorLog implements LoggingProvider {
         }
         line.append('\n');
         if (exception != null && wantsTrace(asked)) {
-            line.append(trace(exception));
+            // Indented, so that a newline in an exception's message cannot start a log entry.
+            line.append(ControlCharacters.escapeLines(trace(exception)).indent(2));
         }
         return line.toString();
     }
@@ -226,7 +228,7 @@ public final class StandardErrorLog implements LoggingProvider {
                 case '\n' -> line.append("\\n");
                 case '\t' -> line.append("\\t");
                 default -> {
-                    if (Character.isISOControl(c)) {
+                    if (ControlCharacters.isControl(c)) {
                         line.append(String.format("\\u%04x", (int) c));
                     } else {
                         line.append(c);

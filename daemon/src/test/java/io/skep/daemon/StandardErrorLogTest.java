@@ -30,6 +30,16 @@ class StandardErrorLogTest {
     }
 
     @Test
+    void controlAndBidirectionalCharactersAreEscapedInMessagesAndStackTraces() {
+        String override = Character.toString(0x202e);
+        String name = "a\u009b" + override + "\ntime=forged";
+        String plain = StandardErrorLog.plain(TIME, Level.ERROR, name, new IOException(name));
+        assertThat(plain).contains("msg=\"a\\u009b\\u202e").doesNotContain("\u009b", override, "\ntime=");
+        assertThat(StandardErrorLog.json(TIME, Level.ERROR, name, new IOException(name)))
+                .doesNotContain("\u009b", override);
+    }
+
+    @Test
     void causesAreOneLineUnlessItIsAnError() {
         Exception failure = new IllegalStateException("outer", new IOException());
         assertThat(StandardErrorLog.plain(TIME, Level.WARN, "m", failure))

@@ -30,6 +30,9 @@ class DashboardTest {
         create(board, "web", "--replicas", "2");
         create(board, "lost", "--constraint", "node.labels.disk==ssd");
         swarm.awaitRunning(board, "web", 2);
+        String controls = "\u009b" + Character.toString(0x202e);
+        board.docker("node", "update", "--label-add", "rack=a" + controls, board.name())
+                .expect();
 
         ProcessBuilder command = new ProcessBuilder(HOME + "/bin/skep", "dashboard");
         command.environment().put("DOCKER_HOST", board.socket());
@@ -40,13 +43,17 @@ class DashboardTest {
             browser.open(address);
             browser.awaits("2 of 3 tasks run");
 
+            browser.click(board.name());
+            browser.awaits("rack=a\\u009b\\u202e");
+            browser.click("All services");
+
             browser.click("lost");
             browser.awaits("has no label disk");
             browser.click("All services");
 
             browser.click("web");
             browser.click("Log");
-            browser.awaits("<b>hello</b> from 1");
+            browser.awaits("<b>hello</b> from 1\\u202e");
             browser.click("web");
 
             browser.click("Scale …");
@@ -86,7 +93,8 @@ class DashboardTest {
                         "bb:1",
                         "sh",
                         "-c",
-                        "trap 'exit 0' TERM; echo \"<b>hello</b> from $SLOT\"; while :; do sleep 3600 & wait $!; done")
+                        "trap 'exit 0' TERM; printf \"<b>hello</b> from $SLOT\\342\\200\\256\\n\";"
+                                + " while :; do sleep 3600 & wait $!; done")
                 .expect();
     }
 }

@@ -1,6 +1,8 @@
 // A tree of plain objects, and what makes the document equal to it with the fewest changes, so that focus, scrolling and
 // selections stay while the cluster moves. Texts become text nodes: nothing here, or anywhere on the page, makes markup of them.
 
+import { escaped } from './words.js';
+
 const SVG = new Set(['svg', 'path', 'line', 'g']);
 
 export const h = (tag, props, ...children) => ({
@@ -14,7 +16,7 @@ const MADE_OF = Symbol('made of');
 
 function make(wanted) {
   if (typeof wanted !== 'object') {
-    return document.createTextNode(String(wanted));
+    return document.createTextNode(escaped(wanted));
   }
   const node = SVG.has(wanted.tag)
     ? document.createElementNS('http://www.w3.org/2000/svg', wanted.tag)
@@ -41,7 +43,7 @@ function set(node, name, value) {
   } else if (value === undefined || value === null || value === false) {
     node.removeAttribute(name);
   } else {
-    node.setAttribute(name, value === true ? '' : value);
+    node.setAttribute(name, value === true ? '' : escaped(value));
   }
 }
 
@@ -83,8 +85,8 @@ export function fill(parent, children) {
     if (!node) {
       node = make(wanted);
     } else if (typeof wanted !== 'object') {
-      if (node.data !== String(wanted)) {
-        node.data = String(wanted);
+      if (node.data !== escaped(wanted)) {
+        node.data = escaped(wanted);
       }
     } else if (node[MADE_OF] !== wanted) {
       update(node, wanted);
@@ -109,5 +111,5 @@ function leave(node) {
 
 /** Says something to who listens to the page rather than looks at it. */
 export function say(text) {
-  document.getElementById('said').textContent = text;
+  document.getElementById('said').textContent = escaped(text);
 }

@@ -3,6 +3,7 @@
 import { stream } from './api.js';
 import { cluster, taskName } from './cluster.js';
 import { h } from './dom.js';
+import { escaped } from './words.js';
 
 const LINES_MAX = 5000;
 const TAIL = 500;
@@ -108,10 +109,11 @@ class LogView {
   }
 
   make(line) {
+    line.text = escaped(line.text);
     line.node = document.createElement('p');
     line.node.className = { 2: 'error', 3: 'notice' }[line.kind] ?? '';
     const time = document.createElement('time');
-    time.textContent = line.time;
+    time.textContent = escaped(line.time);
     const who = document.createElement('b');
     who.textContent = this.several ? line.who : '';
     line.body = document.createElement('span');

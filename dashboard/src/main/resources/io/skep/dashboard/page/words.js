@@ -38,8 +38,18 @@ export const platform = (description) => {
 /** An image as people say it: without the digest that the docker command adds. */
 export const image = (name) => (name ?? '').replace(/@sha256:[0-9a-f]+$/, '').replace(/^docker\.io\/(library\/)?/, '');
 
-/** A word of a command, in a way in which each shell takes it as one. */
-export const word = (text) => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
+const CONTROLS = /(?![\n\t])[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
+
+/** Escapes control and bidirectional characters, except newlines and tabs, as ControlCharacters does in Java. */
+export const escaped = (text) => String(text).replace(CONTROLS, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** A word of a command, in a way in which each shell takes it as one. Control characters need the $'…' of bash and zsh. */
+export function word(text) {
+  if (escaped(text) !== text) {
+    return `$'${escaped(text.replace(/['\\]/g, '\\$&'))}'`;
+  }
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+}
 
 export const port = (each) =>
   `${each.PublishedPort ?? '?'}→${each.TargetPort}${each.Protocol === 'tcp' ? '' : `/${each.Protocol}`}`;

@@ -17,6 +17,7 @@ import io.skep.containerd.containers.ContainersGrpc;
 import io.skep.containerd.content.ContentGrpc;
 import io.skep.containerd.diff.DiffGrpc;
 import io.skep.containerd.images.ImagesGrpc;
+import io.skep.containerd.introspection.IntrospectionGrpc;
 import io.skep.containerd.leases.LeasesGrpc;
 import io.skep.containerd.snapshots.SnapshotsGrpc;
 import io.skep.containerd.tasks.TasksGrpc;
@@ -45,6 +46,7 @@ public final class Containerd implements AutoCloseable {
     private final ManagedChannel connection;
     private final UnaryChannel direct;
     private final Channel channel;
+    private final BlobFiles blobFiles;
 
     /**
      * Opens a connection.
@@ -67,6 +69,11 @@ public final class Containerd implements AutoCloseable {
         Channel others = ClientInterceptors.intercept(connection, new LostConnections());
         direct = new UnaryChannel(UnixDomainSocketAddress.of(socket), MESSAGE_BYTES_MAX, others, loops);
         channel = ClientInterceptors.intercept(direct, MetadataUtils.newAttachHeadersInterceptor(headers));
+        blobFiles = new BlobFiles(IntrospectionGrpc.newBlockingStub(channel));
+    }
+
+    BlobFiles blobFiles() {
+        return blobFiles;
     }
 
     public VersionGrpc.VersionBlockingStub version() {

@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.skep.common.Digests;
 import io.skep.containerd.content.AbortRequest;
+import io.skep.containerd.content.DeleteContentRequest;
 import io.skep.containerd.content.Info;
 import io.skep.containerd.content.InfoRequest;
 import io.skep.containerd.content.InfoResponse;
@@ -27,6 +28,8 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The blobs that containerd keeps: manifests, configurations and layers, each named by its digest.
@@ -35,6 +38,7 @@ import java.util.Optional;
  * what came of an upload that broke off under its reference, so that the next one goes on from there.
  */
 public final class Contents {
+    private static final Logger LOG = LoggerFactory.getLogger(Contents.class);
 
     private final Containerd containerd;
 
@@ -50,7 +54,31 @@ public final class Contents {
     /** Returns size and labels of a blob, if it is there. */
     public Optional<Info> info(String digest) {
         InfoRequest request = InfoRequest.newBuilder().setDigest(digest).build();
-        return Containerd.found(() -> containerd.content().info(request)).map(InfoResponse::getInfo);
+        Optional<Info> info =
+                Containerd.found(() -> containerd.content().info(request)).map(InfoResponse::getInfo);
+        return info.isPresent() && dropIfLost(digest) ? Optional.empty() : info;
+    }
+
+    /** Deletes the record of a blob whose file a power cut took, as it would keep the blob from being stored again. */
+    private boolean dropIfLost(String digest) {
+        if (!containerd.blobFiles().isMissing(digest)) {
+            return false;
+        }
+        try {
+            // Only containerd can tell: it may run in another mount namespace.
+            var _ = begin(digest, 1);
+            return false;
+        } catch (IOException e) {
+            if (Status.fromThrowable(e).getCode() != Status.Code.NOT_FOUND) {
+                return false;
+            }
+        }
+        DeleteContentRequest request =
+                DeleteContentRequest.newBuilder().setDigest(digest).build();
+        if (Containerd.found(() -> containerd.content().delete(request)).isPresent()) {
+            LOG.warn("blob {} is missing on disk; pull or load its image again to restore it", digest);
+        }
+        return true;
     }
 
     /** Returns the digests of all blobs that are there, with their sizes in bytes. */
@@ -59,7 +87,9 @@ public final class Contents {
         Iterator<ListContentResponse> parts = containerd.content().list(ListContentRequest.getDefaultInstance());
         while (parts.hasNext()) {
             for (Info info : parts.next().getInfoList()) {
-                sizes.put(info.getDigest(), info.getSize());
+                if (!dropIfLost(info.getDigest())) {
+                    sizes.put(info.getDigest(), info.getSize());
+                }
             }
         }
         return sizes;
@@ -142,6 +172,8 @@ public final class Contents {
         try (Upload upload = new Upload(containerd, lease.interceptor(), named(reference), 0)) {
             Map<String, String> labels = source.write(new DigestOutputStream(upload, sha256));
             Stored stored = new Stored(Digests.name(sha256.digest()), upload.sizeBytes());
+            // A record whose file is lost would make containerd discard the upload; this drops it.
+            var _ = info(stored.digest());
             // A blob that is there already is not the lease's by the upload alone, and may be collected at this moment.
             lease.keep(stored.digest());
             upload.commit(stored.digest(), stored.size(), labels);

@@ -1,12 +1,12 @@
 package io.skep.containerd;
 
+import com.google.protobuf.FieldMask;
 import io.grpc.ClientInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.skep.common.Digests;
 import io.skep.common.MediaTypes;
 import io.skep.containerd.diff.ApplyRequest;
-import io.skep.containerd.diff.ApplyResponse;
 import io.skep.containerd.diff.DiffRequest;
 import io.skep.containerd.snapshots.CommitSnapshotRequest;
 import io.skep.containerd.snapshots.Info;
@@ -16,6 +16,7 @@ import io.skep.containerd.snapshots.RemoveSnapshotRequest;
 import io.skep.containerd.snapshots.SnapshotsGrpc;
 import io.skep.containerd.snapshots.StatSnapshotRequest;
 import io.skep.containerd.snapshots.StatSnapshotResponse;
+import io.skep.containerd.snapshots.UpdateSnapshotRequest;
 import io.skep.containerd.snapshots.UsageRequest;
 import io.skep.containerd.snapshots.UsageResponse;
 import io.skep.containerd.snapshots.ViewSnapshotRequest;
@@ -27,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -38,7 +40,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The snapshot of a layer is named by all the layers up to it (their chain id), so images that begin alike share
  * snapshots. A snapshot is there as a whole or not at all: a layer is unpacked under another name, compared with what
- * the image says it holds, and only then given its own.
+ * the image says it holds, synced to disk, and only then given its own. containerd does not sync by itself: 1.6 ignores
+ * {@code sync_fs}, and no version syncs what a build commits. {@link LayerVerifier} repairs what was damaged anyway.
  */
 public final class Layers {
     /** The label of a packed layer that holds its digest without compression. */
@@ -51,6 +54,14 @@ public final class Layers {
 
     private final Containerd containerd;
     private final String snapshotter;
+    private final LayerVerifier verifier;
+    private volatile Blobs blobs = _ -> Optional.empty();
+
+    /** Finds the blob from which a snapshot can be unpacked again. */
+    @FunctionalInterface
+    public interface Blobs {
+        Optional<Descriptor> find(String chainId);
+    }
 
     /**
      * Takes the snapshots of one snapshotter.
@@ -60,6 +71,24 @@ public final class Layers {
     public Layers(Containerd containerd, String snapshotter) {
         this.containerd = containerd;
         this.snapshotter = snapshotter;
+        this.verifier = new LayerVerifier(containerd, this);
+    }
+
+    /** Sets where the blobs for repairs come from: the image store, which is built on this object. */
+    public void repairFrom(Blobs images) {
+        blobs = images;
+    }
+
+    /** Repairs a snapshot and those below it if they are damaged; cheap except on their first use. */
+    public void verify(String name) {
+        verifier.verifyChain(name, blobs);
+    }
+
+    /** Makes the next use of these layers check them again. */
+    public void distrust(List<String> diffIds) {
+        for (int i = 1; i <= diffIds.size(); i++) {
+            verifier.forget(chainId(diffIds.subList(0, i)));
+        }
     }
 
     /** Returns overlayfs where containerd can use it, which needs a fitting file system, else native, which copies. */
@@ -91,7 +120,7 @@ public final class Layers {
         return find(name).isPresent();
     }
 
-    private Optional<Info> find(String name) {
+    Optional<Info> find(String name) {
         StatSnapshotRequest request = StatSnapshotRequest.newBuilder()
                 .setSnapshotter(snapshotter)
                 .setKey(name)
@@ -116,6 +145,9 @@ public final class Layers {
         if (!top.isEmpty()) {
             lease.keepSnapshot(snapshotter, top);
             if (has(top)) {
+                for (int i = 0; i < layers.size(); i++) {
+                    verify(chainId(diffIds.subList(0, i + 1)), layers.get(i));
+                }
                 return top;
             }
         }
@@ -149,6 +181,7 @@ public final class Layers {
         // One that is there may be somebody's who lets go of it in the next moment.
         lease.keepSnapshot(snapshotter, name);
         if (has(name)) {
+            verify(name, layer);
             return;
         }
         SnapshotsGrpc.SnapshotsBlockingStub snapshots = containerd.snapshots().withInterceptors(lease.interceptor());
@@ -162,18 +195,12 @@ public final class Layers {
                 .getMountsList();
         boolean committed = false;
         try {
-            ApplyResponse applied = containerd
-                    .diff()
-                    .withInterceptors(lease.interceptor())
-                    .apply(ApplyRequest.newBuilder()
-                            .setDiff(layer)
-                            .addAllMounts(mounts)
-                            .build());
-            if (!applied.getApplied().getDigest().equals(diffId)) {
-                throw new IOException("layer " + layer.getDigest() + " holds "
-                        + applied.getApplied().getDigest() + ", but the image's configuration names " + diffId);
+            String applied = apply(layer, mounts, lease);
+            if (!applied.equals(diffId)) {
+                throw new IOException("layer " + layer.getDigest() + " holds " + applied
+                        + ", but the image's configuration names " + diffId);
             }
-            commit(snapshots, key, name);
+            commit(snapshots, key, name, mounts);
             committed = true;
         } catch (StatusRuntimeException e) {
             throw new IOException(
@@ -187,18 +214,52 @@ public final class Layers {
         }
     }
 
-    /** Gives what was written to a snapshot its own name: from now on others may lie on top of it. */
-    public void commit(String key, String name, Lease lease) {
-        lease.keepSnapshot(snapshotter, name);
-        commit(containerd.snapshots().withInterceptors(lease.interceptor()), key, name);
+    private void verify(String name, Descriptor layer) {
+        // A build may name a layer that was never packed.
+        verifier.verify(name, _ -> Optional.of(layer).filter(_ -> new Contents(containerd).has(layer.getDigest())));
     }
 
-    private void commit(SnapshotsGrpc.SnapshotsBlockingStub snapshots, String key, String name) {
+    /** Extracts a layer into a snapshot, and returns its digest without compression. */
+    String apply(Descriptor layer, List<Mount> mounts, Lease lease) {
+        return containerd
+                .diff()
+                .withInterceptors(lease.interceptor())
+                .apply(ApplyRequest.newBuilder()
+                        .setDiff(layer)
+                        .addAllMounts(mounts)
+                        .build())
+                .getApplied()
+                .getDigest();
+    }
+
+    /** Adds labels to a snapshot. */
+    void label(String name, Map<String, String> labels) {
+        FieldMask.Builder mask = FieldMask.newBuilder();
+        labels.keySet().forEach(key -> mask.addPaths("labels." + key));
+        var _ = containerd
+                .snapshots()
+                .update(UpdateSnapshotRequest.newBuilder()
+                        .setSnapshotter(snapshotter)
+                        .setInfo(Info.newBuilder().setName(name).putAllLabels(labels))
+                        .setUpdateMask(mask)
+                        .build());
+    }
+
+    /** Syncs what was written to a snapshot and gives it its own name: from now on others may lie on top of it. */
+    public void commit(String key, String name, Lease lease) throws IOException {
+        lease.keepSnapshot(snapshotter, name);
+        commit(containerd.snapshots().withInterceptors(lease.interceptor()), key, name, mounts(key));
+    }
+
+    private void commit(SnapshotsGrpc.SnapshotsBlockingStub snapshots, String key, String name, List<Mount> mounts)
+            throws IOException {
+        Map<String, String> synced = LayerVerifier.sync(writtenFolder(mounts.getFirst()));
         try {
             snapshots.commit(CommitSnapshotRequest.newBuilder()
                     .setSnapshotter(snapshotter)
                     .setKey(key)
                     .setName(name)
+                    .putAllLabels(synced)
                     .build());
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() != Status.Code.ALREADY_EXISTS) {
@@ -316,6 +377,12 @@ public final class Layers {
         }
         options.add(LOWER + upper + ":" + lower);
         return mount.toBuilder().clearOptions().addAllOptions(options).build();
+    }
+
+    /** Returns how a snapshot is mounted, after {@linkplain #verify verifying} the layers below it. */
+    public List<Mount> verifiedMounts(String key) {
+        verify(parent(key));
+        return mounts(key);
     }
 
     /** Returns how a snapshot is mounted. */

@@ -19,6 +19,7 @@ final class Upload extends OutputStream {
 
     private final BlockingClientCall<WriteContentRequest, WriteContentResponse> call;
     private final WriteContentRequest whole;
+    private final BlobFiles files;
     private ByteString piece = ByteString.EMPTY;
     private long sentBytes;
     private boolean isAnswerDue;
@@ -51,6 +52,7 @@ final class Upload extends OutputStream {
     Upload(Containerd containerd, ClientInterceptor lease, WriteContentRequest.Builder whole, long offset) {
         this.call = containerd.uploads().withInterceptors(lease).write();
         this.whole = whole.build();
+        this.files = containerd.blobFiles();
         this.sentBytes = offset;
     }
 
@@ -76,7 +78,7 @@ final class Upload extends OutputStream {
         }
     }
 
-    /** Makes a blob of all that came; one that is there already is no failure. */
+    /** Makes a blob of all that came, which is on disk on return; one that is there already is no failure. */
     void commit(String digest, long sizeBytes, Map<String, String> labels) throws IOException {
         try {
             send(
@@ -91,6 +93,7 @@ final class Upload extends OutputStream {
                 throw e;
             }
         }
+        files.sync();
     }
 
     /** Leaves what came for a later call to go on with. Cut off, containerd would still have it open then. */

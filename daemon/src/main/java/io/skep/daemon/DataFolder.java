@@ -1,5 +1,6 @@
 package io.skep.daemon;
 
+import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -92,12 +93,13 @@ final class DataFolder implements AutoCloseable {
     String engineId() throws StartException {
         Path file = folder.resolve(ENGINE_ID_FILE);
         try {
-            if (Files.exists(file)) {
+            // Earlier versions did not sync the file, so a power cut may have emptied it.
+            if (Files.exists(file) && Files.size(file) > 0) {
                 return Files.readString(file).strip();
             }
             RandomGenerator random = new SecureRandom();
             String id = new UUID(random.nextLong(), random.nextLong()).toString();
-            Files.writeString(file, id);
+            AtomicFiles.write(file, id.getBytes(StandardCharsets.UTF_8));
             return id;
         } catch (IOException e) {
             throw new StartException(file + " cannot be used: " + reason(e), e);

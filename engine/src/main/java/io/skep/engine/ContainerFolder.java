@@ -82,7 +82,7 @@ final class ContainerFolder implements ContainerRecords {
 
     /** Deletes the record first, so that a container that is half deleted does not come back. */
     void delete(String id) throws IOException {
-        Files.deleteIfExists(of(id).resolve(RECORD));
+        AtomicFiles.delete(of(id).resolve(RECORD));
         AtomicFiles.deleteTree(of(id));
     }
 }

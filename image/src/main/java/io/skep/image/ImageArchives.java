@@ -381,8 +381,14 @@ final class ImageArchives {
                 && wanted.stream().allMatch(each -> each.distance(config.platform(), false) == Platform.UNUSABLE)) {
             return false;
         }
-        unpack(manifest, config, lease);
+        unpackLoaded(manifest, config, lease);
         return true;
+    }
+
+    /** Loading an image again is what users try when it is broken, so layers that exist are checked again. */
+    private void unpackLoaded(ImageDocument.Manifest manifest, ImageConfig config, Lease lease) throws IOException {
+        store.layers().distrust(config.diffIds());
+        unpack(manifest, config, lease);
     }
 
     private void unpack(ImageDocument.Manifest manifest, ImageConfig config, Lease lease) throws IOException {
@@ -464,7 +470,7 @@ final class ImageArchives {
                     new ContentDescriptor(MediaTypes.OCI_CONFIG, configuration.digest(), configuration.size()), layers);
             ImageConfig config =
                     ImageConfig.parse(store.contents().read(configuration.digest(), ImageConfig.BYTES_MAX));
-            unpack(manifest, config, lease);
+            unpackLoaded(manifest, config, lease);
             List<Reference> names = new ArrayList<>();
             for (String tag : entry.texts("RepoTags")) {
                 names.add(parsed(tag));

@@ -120,6 +120,23 @@ public final class ImageStore implements ImageSource {
         this.contents = new Contents(containerd);
         this.layers = layers;
         this.clock = clock;
+        layers.repairFrom(this::blobOf);
+    }
+
+    /** Returns the blob of the topmost layer of a chain, if an image has it. */
+    private Optional<Descriptor> blobOf(String chainId) {
+        for (Named named : names()) {
+            for (Variant variant : variants(named.target())) {
+                List<String> diffIds = variant.config().diffIds();
+                List<ContentDescriptor> blobs = variant.document().layers();
+                for (int i = 0; i < Math.min(diffIds.size(), blobs.size()); i++) {
+                    if (Layers.chainId(diffIds.subList(0, i + 1)).equals(chainId)) {
+                        return Optional.of(descriptor(blobs.get(i)));
+                    }
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     private static <T> Map<String, T> cache() {
@@ -544,9 +561,10 @@ public final class ImageStore implements ImageSource {
                 variant.config().platform().toString());
     }
 
-    /** Unpacks an image that is not unpacked, as after a change of the snapshotter. */
+    /** Unpacks an image that is not unpacked, as after a change of the snapshotter, and repairs a damaged one. */
     void unpack(Variant variant) throws IOException {
         if (variant.config().diffIds().isEmpty() || layers.has(variant.chainId())) {
+            layers.verify(variant.chainId());
             return;
         }
         Lease lease = lease("unpack " + variant.id());

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,6 +54,9 @@ public final class RegistryStore {
 
     /** When each manifest came, by repository@digest; null until it is read from containerd. */
     private @Nullable Map<String, Instant> kept;
+
+    /** The manifests from before the start: a power cut may have taken some of their blobs. */
+    private final Set<String> unverified = new HashSet<>();
 
     private @Nullable Lease uploads;
     private Instant uploadsSince = Instant.EPOCH;
@@ -124,6 +128,7 @@ public final class RegistryStore {
                 known.put(key, Instant.EPOCH);
             }
             kept = known;
+            unverified.addAll(known.keySet());
         }
         return known;
     }
@@ -315,7 +320,7 @@ public final class RegistryStore {
      * @param sparse whether an index comes without its manifests
      */
     public void fetch(String repository, String digest, boolean sparse) throws IOException, InterruptedException {
-        if (manifests().containsKey(key(repository, digest))) {
+        if (manifests().containsKey(key(repository, digest)) && isComplete(repository, digest)) {
             return;
         }
         byte[] bytes = manifest(repository, digest);
@@ -330,6 +335,30 @@ public final class RegistryStore {
                 document,
                 (part, offset) -> new Repository.Download(open(repository, part, offset), offset));
         var _ = keep(repository, document, bytes, sparse);
+    }
+
+    /** Whether the blobs of a manifest are on disk; checked once for one that was stored before this process began. */
+    private boolean isComplete(String repository, String digest) {
+        String key = key(repository, digest);
+        synchronized (this) {
+            if (!unverified.contains(key)) {
+                return true;
+            }
+        }
+        boolean complete;
+        try {
+            complete = size(repository, digest).isPresent()
+                    && RegistryDocument.parse("", contents.read(digest, ImageDocument.BYTES_MAX)).blobs().stream()
+                            .allMatch(blob -> size(repository, blob.digest()).isPresent());
+        } catch (IOException _) {
+            complete = false;
+        }
+        if (complete) {
+            synchronized (this) {
+                unverified.remove(key);
+            }
+        }
+        return complete;
     }
 
     /** Returns a repository outside, as anybody may read it; nothing is asked yet. */

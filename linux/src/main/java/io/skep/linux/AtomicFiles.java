@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class AtomicFiles {
     private AtomicFiles() {}
 
-    /** Replaces the content of a file: should the machine stop, it has the old or the new one. */
+    /** Replaces the content of a file in one step that has reached the disk on return. */
     public static void write(Path file, byte[] content) throws IOException {
         Path made = file.resolveSibling(file.getFileName() + ".new");
         try (FileChannel channel = FileChannel.open(
@@ -29,6 +29,18 @@ public final class AtomicFiles {
             channel.force(true);
         }
         Files.move(made, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        syncParent(file);
+    }
+
+    /** Deletes a file, if it exists, so that it does not come back after a power cut. */
+    public static void delete(Path file) throws IOException {
+        if (Files.deleteIfExists(file)) {
+            syncParent(file);
+        }
+    }
+
+    private static void syncParent(Path file) throws IOException {
+        DiskSync.directory(file.toAbsolutePath().resolveSibling("."));
     }
 
     /** Deletes a folder with all that is in it; it does not follow links and it is no error when it is not there. */

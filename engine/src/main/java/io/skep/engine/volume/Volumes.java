@@ -274,7 +274,7 @@ public final class Volumes {
             }
             unmount(volume);
             // The record first: what is half deleted is no volume any more.
-            Files.deleteIfExists(folder.resolve(name).resolve(RECORD));
+            AtomicFiles.delete(folder.resolve(name).resolve(RECORD));
             byName.remove(name);
             AtomicFiles.deleteTree(folder.resolve(name));
             mounting.remove(name);

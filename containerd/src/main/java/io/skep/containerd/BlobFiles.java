@@ -1,0 +1,55 @@
+package io.skep.containerd;
+
+import io.skep.containerd.introspection.IntrospectionGrpc;
+import io.skep.containerd.introspection.PluginsRequest;
+import io.skep.linux.DiskSync;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * The directory in which containerd stores blobs.
+ *
+ * <p>containerd 1.x syncs a new blob and its database, but not the rename that moves the blob here. A power cut in the
+ * next seconds would leave a record without a file.
+ */
+final class BlobFiles {
+    private static final String PLUGIN_TYPE = "io.containerd.content.v1";
+    private static final String SHA256 = "sha256:";
+
+    private final IntrospectionGrpc.IntrospectionBlockingStub introspection;
+
+    /** Empty until containerd was asked, and for a content store without a local directory. */
+    private volatile Optional<Path> known = Optional.empty();
+
+    BlobFiles(IntrospectionGrpc.IntrospectionBlockingStub introspection) {
+        this.introspection = introspection;
+    }
+
+    private Optional<Path> directory() {
+        if (known.isEmpty()) {
+            known = introspection.plugins(PluginsRequest.getDefaultInstance()).getPluginsList().stream()
+                    .filter(plugin -> plugin.getType().equals(PLUGIN_TYPE) && plugin.containsExports("root"))
+                    .map(plugin -> Path.of(plugin.getExportsOrThrow("root"), "blobs", "sha256"))
+                    .findFirst();
+        }
+        return known;
+    }
+
+    /** Makes the blobs that were committed so far survive a power cut. */
+    void sync() throws IOException {
+        Optional<Path> directory = directory().filter(Files::isDirectory);
+        if (directory.isPresent()) {
+            DiskSync.directory(directory.get());
+        }
+    }
+
+    /** Whether the file of a blob is absent, or at least not visible to this process. */
+    boolean isMissing(String digest) {
+        return digest.startsWith(SHA256)
+                && directory()
+                        .filter(directory -> Files.notExists(directory.resolve(digest.substring(SHA256.length()))))
+                        .isPresent();
+    }
+}

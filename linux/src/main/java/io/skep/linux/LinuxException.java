@@ -33,6 +33,7 @@ public final class LinuxException extends IOException {
     public static final int EAFNOSUPPORT = 97;
     public static final int EADDRINUSE = 98;
     public static final int EADDRNOTAVAIL = 99;
+    public static final int ENOBUFS = 105;
     public static final int ENOTCONN = 107;
 
     private final int number;

@@ -6,6 +6,7 @@ import java.lang.foreign.ValueLayout;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -29,6 +30,9 @@ public final class LinuxSockets {
     private static final int SOL_SOCKET = 1;
     private static final int SO_REUSEADDR = 2;
     private static final int SO_SNDBUFFORCE = 32;
+    private static final int SO_RCVBUFFORCE = 33;
+    private static final int SOL_NETLINK = 270;
+    private static final int NETLINK_LISTEN_ALL_NSID = 8;
     static final int IPPROTO_IPV6 = 41;
     private static final int IPV6_V6ONLY = 26;
     private static final int MSG_DONTWAIT = 0x40;
@@ -105,6 +109,36 @@ public final class LinuxSockets {
     /** Lets a socket send messages of this length, which may be more than usual ones may have. */
     public static void allowMessage(int descriptor, int bytes) throws LinuxException {
         setOption(descriptor, SOL_SOCKET, SO_SNDBUFFORCE, bytes, "send " + bytes + " bytes at once");
+    }
+
+    /**
+     * Subscribes a netlink socket to multicast groups.
+     *
+     * @param groups one bit for each, the lowest for group 1
+     * @param queueBytes of unread notifications; beyond it they are dropped and the next receive fails with ENOBUFS
+     */
+    public static void subscribe(int descriptor, int groups, int queueBytes) throws LinuxException {
+        try {
+            setOption(descriptor, SOL_SOCKET, SO_RCVBUFFORCE, queueBytes, "enlarge a receive buffer");
+        } catch (LinuxException e) {
+            // Without privileges the default size has to do.
+            if (e.number() != LinuxException.EPERM) {
+                throw e;
+            }
+        }
+        byte[] name = ByteBuffer.allocate(12)
+                .order(ByteOrder.nativeOrder())
+                .putShort(0, (short) AF_NETLINK)
+                .putInt(8, groups)
+                .array();
+        try (NativeCall call = new NativeCall()) {
+            call.check(call.call(BIND, descriptor, call.pointer(name), name.length), "bind a netlink socket");
+        }
+    }
+
+    /** Lets a netlink socket also receive the notifications of each namespace that has an id in its own. */
+    public static void listenToAllNamespaces(int descriptor) throws LinuxException {
+        setOption(descriptor, SOL_NETLINK, NETLINK_LISTEN_ALL_NSID, 1, "listen to other network namespaces");
     }
 
     static void setOption(int descriptor, int level, int option, int value, String what) throws LinuxException {

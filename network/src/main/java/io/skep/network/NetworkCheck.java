@@ -109,7 +109,8 @@ final class NetworkCheck {
             if (network.isBridge()) {
                 Bridges.Cable cable = BridgeDriver.cable(network, endpoint);
                 links.add(cable.hostLink());
-                host.compareCable(differences, where, container, cable);
+                host.comparePort(differences, where, cable.hostLink(), cable.bridge(), Differences.RESTART_CONTAINER);
+                container.compareContainerEnd(differences, where, cable);
             } else if (network.isBranched()) {
                 container.compareLink(
                         differences,

@@ -4,14 +4,16 @@ import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -22,7 +24,6 @@ import java.util.regex.Pattern;
  * anybody else is ever touched.
  */
 public final class Bridges {
-    private static final Path SETTINGS = Path.of("/proc/sys/net");
     private static final byte LOCAL_UNICAST = 2;
     private static final Pattern VLAN = Pattern.compile("(.+)\\.([1-9][0-9]{0,3})");
     private static final int VLAN_MAX = 4094;
@@ -30,6 +31,9 @@ public final class Bridges {
     private final NetworkNamespace host;
     private final String mark;
     private final SecureRandom random = new SecureRandom();
+
+    /** MAC addresses by bridge: one that is created again keeps it, as containers have it in their ARP caches. */
+    private final Map<String, String> hardwareOfBridges = new ConcurrentHashMap<>();
 
     /** @param mark what is written on links; no other engine of the host has the same */
     public Bridges(NetworkNamespace host, String mark) {
@@ -68,6 +72,32 @@ public final class Bridges {
      * @throws IOException when a link of that name is not the engine's
      */
     public void make(String name, List<Subnet> addresses, int mtu, boolean own) throws IOException {
+        make(name, addresses, mtu, own, true);
+    }
+
+    /** Compares a bridge of the engine and restores it. Addresses that others have added to it stay. */
+    public void reconcile(Differences differences, String where, String name, List<Subnet> addresses, int mtu)
+            throws IOException {
+        differences.reconcile(
+                "bridge " + name + " of " + where,
+                () -> differences
+                        .inventory(host)
+                        .compareLink(differences, where, name, addresses, Differences.RESTART_ENGINE),
+                () -> make(name, addresses, mtu, true, false));
+    }
+
+    /** Returns the sysctls of a bridge with these addresses of the engine. */
+    public static List<Sysctl> sysctls(String name, List<Subnet> addresses) {
+        List<Sysctl> sysctls = new ArrayList<>();
+        // Lets the host reach published ports by 127.0.0.1; the firewall keeps containers from the host's own.
+        sysctls.add(new Sysctl("ipv4/conf/" + name + "/route_localnet", "1"));
+        if (addresses.stream().anyMatch(each -> !each.isIpv4())) {
+            sysctls.add(new Sysctl("ipv6/conf/" + name + "/accept_ra", "0"));
+        }
+        return sysctls;
+    }
+
+    private void make(String name, List<Subnet> addresses, int mtu, boolean own, boolean exactly) throws IOException {
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
                 Optional<Netlink.Link> there = netlink.link(name);
@@ -75,7 +105,8 @@ public final class Bridges {
                     if (!own) {
                         throw new IOException("there is no bridge " + name);
                     }
-                    netlink.addBridge(name, hardware(), mtu);
+                    String before = hardwareOfBridges.get(name);
+                    netlink.addBridge(name, before == null ? hardware() : bytes(before), mtu);
                 } else if (!there.get().kind().equals("bridge")
                         || (own && !there.get().alias().equals(mark))) {
                     if (own) {
@@ -84,10 +115,12 @@ public final class Bridges {
                     }
                     throw new IOException("the link " + name + " is no bridge");
                 }
-                int index = netlink.require(name).index();
+                Netlink.Link bridge = netlink.require(name);
+                int index = bridge.index();
                 if (own) {
+                    hardwareOfBridges.put(name, bridge.hardware());
                     netlink.alias(index, mark);
-                    List<Subnet> before = netlink.addresses(index);
+                    List<Subnet> before = exactly ? netlink.addresses(index) : List.of();
                     for (Subnet address : before) {
                         if (!addresses.contains(address) && !address.address().isLinkLocalAddress()) {
                             netlink.deleteAddress(index, address);
@@ -100,9 +133,15 @@ public final class Bridges {
                         netlink.addAddress(index, address);
                     }
                 }
-                // Lets the host reach published ports by 127.0.0.1; the firewall keeps containers from the host's own.
-                set("ipv4/conf/" + name + "/route_localnet", "1");
+                for (Sysctl sysctl : sysctls(name, own ? addresses : List.of())) {
+                    var _ = sysctl.set();
+                }
                 netlink.up(index);
+                if (own && there.isPresent()) {
+                    for (Subnet address : addresses) {
+                        netlink.restorePrefixRoute(index, address);
+                    }
+                }
             }
             return true;
         });
@@ -149,6 +188,7 @@ public final class Bridges {
     }
 
     private void delete(String name, String kind) throws IOException {
+        hardwareOfBridges.remove(name);
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
                 Optional<Netlink.Link> there = netlink.link(name);
@@ -251,6 +291,42 @@ public final class Bridges {
         }
     }
 
+    /**
+     * Compares the bridge's end of a veth pair and restores it. The other end is the container's business.
+     *
+     * @param plug creates the pair again, with the container's routes
+     */
+    public void reconcile(Differences differences, String where, Cable cable, Differences.Step plug)
+            throws IOException {
+        differences.reconcile(
+                "veth of " + where,
+                () -> differences
+                        .inventory(host)
+                        .comparePort(
+                                differences, where, cable.hostLink(), cable.bridge(), Differences.RESTART_CONTAINER),
+                () -> {
+                    if (!reattach(cable)) {
+                        plug.run();
+                    }
+                });
+    }
+
+    /** Returns false if the veth pair is gone. */
+    private boolean reattach(Cable cable) throws IOException {
+        return host.run(() -> {
+            try (Netlink netlink = Netlink.open()) {
+                Optional<Netlink.Link> end = netlink.link(cable.hostLink());
+                if (end.isPresent()) {
+                    int index = end.get().index();
+                    netlink.setMaster(index, netlink.require(cable.bridge()).index());
+                    netlink.port(index, true, cable.apart());
+                    netlink.up(index);
+                }
+                return end.isPresent();
+            }
+        });
+    }
+
     /** Gives a link of a container its addresses and sets it up. */
     static void setUp(NetworkNamespace container, String link, List<Subnet> addresses) throws IOException {
         container.run(() -> {
@@ -303,28 +379,25 @@ public final class Bridges {
     /** Lets the host pass packets on between its links. Returns whether it did not before. */
     public boolean forward(boolean six) throws IOException {
         return host.run(() -> {
-            boolean changed = setIfOther("ipv4/ip_forward", "1");
-            if (six) {
-                changed |= setIfOther("ipv6/conf/all/forwarding", "1");
+            boolean changed = false;
+            for (Sysctl sysctl : forwarding(six)) {
+                changed |= sysctl.set();
             }
             return changed;
         });
     }
 
-    private static boolean setIfOther(String name, String value) throws IOException {
-        Path file = SETTINGS.resolve(name);
-        if (!Files.exists(file) || KernelFiles.read(file).equals(value)) {
-            return false;
-        }
-        Files.writeString(file, value);
-        return true;
+    /** Returns the sysctls that enable IP forwarding. */
+    public static List<Sysctl> forwarding(boolean six) {
+        Sysctl four = new Sysctl("ipv4/ip_forward", "1");
+        return six ? List.of(four, new Sysctl("ipv6/conf/all/forwarding", "1")) : List.of(four);
     }
 
     /**
      * Changes a setting of the thread's namespace; one that the kernel does not have, such as without IPv6, is none.
      */
     private static void set(String name, String value) throws IOException {
-        var _ = setIfOther(name, value);
+        var _ = new Sysctl(name, value).set();
     }
 
     private static byte[] bytes(String hardware) {

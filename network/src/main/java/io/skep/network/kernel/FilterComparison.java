@@ -56,7 +56,12 @@ public final class FilterComparison implements AutoCloseable {
      * @param table with its family, such as {@code ip skep_mesh}
      */
     public void compare(String where, NetworkNamespace namespace, String table, Writer writer) throws IOException {
+        if (!differences.includesRuleset()) {
+            return;
+        }
         if (drafts == null) {
+            // A killed process may have left it mounted.
+            NetworkNamespace.delete(file);
             drafts = NetworkNamespace.create(file);
         }
         writer.write(drafts);
@@ -67,10 +72,8 @@ public final class FilterComparison implements AutoCloseable {
         }
         String suffix = " (nftables, table " + table + ")";
         if (there.isEmpty() || wanted.isEmpty()) {
-            differences.add(
-                    where,
-                    (there.isEmpty() ? "all rules are missing" : "there are rules that nobody needs") + suffix,
-                    Differences.RESTART_ENGINE);
+            differences.addOfRuleset(
+                    where, (there.isEmpty() ? "all rules are missing" : "there are rules that nobody needs") + suffix);
             return;
         }
         List<String> found = new ArrayList<>();
@@ -79,14 +82,9 @@ public final class FilterComparison implements AutoCloseable {
         for (String part : parts) {
             compare(part, wanted.get(part), there.get(part), found);
         }
-        found.stream()
-                .limit(NAMED_MAX)
-                .forEach(each -> differences.add(where, each + suffix, Differences.RESTART_ENGINE));
+        found.stream().limit(NAMED_MAX).forEach(each -> differences.addOfRuleset(where, each + suffix));
         if (found.size() > NAMED_MAX) {
-            differences.add(
-                    where,
-                    "and " + (found.size() - NAMED_MAX) + " more differences" + suffix,
-                    Differences.RESTART_ENGINE);
+            differences.addOfRuleset(where, "and " + (found.size() - NAMED_MAX) + " more differences" + suffix);
         }
     }
 

@@ -35,7 +35,8 @@ public record Inventory(List<Netlink.Link> links, Map<Integer, List<Subnet>> add
     }
 
     /** Names what a link lacks of being there, up and having these addresses; returns whether it is there. */
-    public boolean compareLink(Differences differences, String where, String name, List<Subnet> wanted, String wayOut) {
+    private boolean compareAddresses(
+            Differences differences, String where, String name, List<Subnet> wanted, String wayOut) {
         Optional<Netlink.Link> link = link(name);
         if (link.isEmpty()) {
             differences.add(where, "the link " + name + " is missing", wayOut);
@@ -53,27 +54,40 @@ public record Inventory(List<Netlink.Link> links, Map<Integer, List<Subnet>> add
         return true;
     }
 
-    /** Names what is missing of a cable between a bridge of this namespace and a container. */
-    public void compareCable(Differences differences, String where, Inventory container, Bridges.Cable cable) {
-        Optional<Netlink.Link> end = link(cable.hostLink());
-        if (!container.compareLink(
-                differences, where, cable.link(), cable.addresses(), Differences.RESTART_CONTAINER)) {
+    /** Reports a link that is missing, down or without its addresses, or whose subnets are not routed to it. */
+    public boolean compareLink(Differences differences, String where, String name, List<Subnet> wanted, String wayOut) {
+        if (!compareAddresses(differences, where, name, wanted, wayOut)) {
+            return false;
+        }
+        Netlink.Link link = link(name).orElseThrow();
+        for (Subnet address : wanted) {
+            if (link.up()
+                    && addresses.getOrDefault(link.index(), List.of()).contains(address)
+                    && !Netlink.hasPrefixRoute(routes, link.index(), address)) {
+                differences.add(where, "the route to " + address.network() + " via " + name + " is missing", wayOut);
+            }
+        }
+        return true;
+    }
+
+    /** Reports a link that is not an active port of a bridge; returns whether it exists. */
+    public boolean comparePort(Differences differences, String where, String name, String bridge, String wayOut) {
+        if (!compareAddresses(differences, where, name, List.of(), wayOut)) {
+            return false;
+        }
+        int master = link(name).orElseThrow().master();
+        if (master == 0 || master != index(bridge)) {
+            differences.add(where, "the link " + name + " is not attached to the bridge " + bridge, wayOut);
+        }
+        return true;
+    }
+
+    /** Compares the container's end of a veth pair; this is the container's inventory. */
+    public void compareContainerEnd(Differences differences, String where, Bridges.Cable cable) {
+        if (!compareLink(differences, where, cable.link(), cable.addresses(), Differences.RESTART_CONTAINER)) {
             return;
         }
-        if (end.isEmpty() || end.get().master() != index(cable.bridge())) {
-            differences.add(
-                    where,
-                    "the link " + cable.link() + " is not connected with the bridge " + cable.bridge() + " (by "
-                            + cable.hostLink() + ")",
-                    Differences.RESTART_CONTAINER);
-        } else if (!end.get().up()) {
-            differences.add(
-                    where,
-                    "the other end of the link " + cable.link() + ", " + cable.hostLink() + ", is down",
-                    Differences.RESTART_CONTAINER);
-        }
-        String hardware =
-                container.link(cable.link()).map(Netlink.Link::hardware).orElse("");
+        String hardware = link(cable.link()).map(Netlink.Link::hardware).orElse("");
         if (!hardware.equals(cable.hardware())) {
             differences.add(
                     where,

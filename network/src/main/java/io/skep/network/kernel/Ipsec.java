@@ -38,6 +38,8 @@ public final class Ipsec {
     static final int DELETE_POLICY = 0x14;
     private static final int GET_POLICIES = 0x15;
     static final int PUT_POLICY = 0x19;
+    private static final int FLUSH_STATES = 0x1c;
+    private static final int FLUSH_POLICIES = 0x1d;
 
     private static final int ATTRIBUTE_TEMPLATE = 5;
     private static final int ATTRIBUTE_CIPHER = 18;
@@ -349,6 +351,11 @@ public final class Ipsec {
     }
 
     // ---- what is there
+
+    /** Whether a notification of this type says that states or policies are gone. */
+    static boolean isRemoval(int type) {
+        return type == DELETE_STATE || type == DELETE_POLICY || type == FLUSH_STATES || type == FLUSH_POLICIES;
+    }
 
     private static InetAddress address(ByteBuffer body, int at, int family) {
         byte[] bytes = new byte[ADDRESS_BYTES];

@@ -9,6 +9,7 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -36,6 +37,7 @@ public final class Netlink implements AutoCloseable {
     static final int ACKNOWLEDGE = 4;
     static final int EXCLUSIVE = 0x200;
     static final int CREATE = 0x400;
+    private static final int APPEND = 0x800;
     static final int DUMP = 0x300;
     private static final int ERROR = 2;
     private static final int DONE = 3;
@@ -44,12 +46,15 @@ public final class Netlink implements AutoCloseable {
     private static final int DELETE_LINK = 17;
     private static final int GET_LINK = 18;
     private static final int SET_LINK = 19;
-    private static final int NEW_ADDRESS = 20;
+    static final int NEW_ADDRESS = 20;
     private static final int DELETE_ADDRESS = 21;
     private static final int GET_ADDRESS = 22;
     static final int NEW_ROUTE = 24;
     static final int DELETE_ROUTE = 25;
     private static final int GET_ROUTE = 26;
+    private static final int NEW_NAMESPACE_ID = 88;
+    private static final int NAMESPACE_ID = 1;
+    private static final int NAMESPACE_DESCRIPTOR = 3;
 
     static final int LINK_ADDRESS = 1;
     static final int LINK_NAME = 3;
@@ -62,7 +67,6 @@ public final class Netlink implements AutoCloseable {
     static final int INFO_KIND = 1;
     static final int INFO_DATA = 2;
     static final int LINK_PARENT = 5;
-    private static final int TRANSFORMATIONS = 6;
     private static final int VLAN_ID = 1;
     private static final int VETH_PEER = 1;
     private static final int PORT_BACK = 4;
@@ -77,18 +81,24 @@ public final class Netlink implements AutoCloseable {
     static final int ROUTE_DESTINATION = 1;
     static final int ROUTE_LINK = 4;
     static final int ROUTE_GATEWAY = 5;
+    private static final int ROUTE_PRIORITY = 6;
+    private static final int ROUTE_SOURCE = 7;
+    private static final int ROUTE_PRIORITY_IPV6 = 256;
     static final int ROUTE_TABLE_MAIN = 254;
     private static final int ROUTE_TABLE_LOCAL = 255;
+    static final int ROUTE_PROTOCOL_KERNEL = 2;
     static final int ROUTE_PROTOCOL_BOOT = 3;
     private static final int ROUTE_SCOPE_LINK = 253;
     static final int ROUTE_UNICAST = 1;
 
     static final int AF_BRIDGE = 7;
 
-    /** The kernel's nftables, by a socket of their own. */
-    private static final int NETFILTER = 12;
+    // Netlink protocols.
+    static final int ROUTE = 0;
+    static final int TRANSFORMATIONS = 6;
+    static final int NETFILTER = 12;
 
-    private static final int NEW_GENERATION = 10 << 8 | 15;
+    static final int NEW_GENERATION = 10 << 8 | 15;
     private static final int GET_GENERATION = 10 << 8 | 16;
 
     /**
@@ -111,7 +121,7 @@ public final class Netlink implements AutoCloseable {
 
     /** Opens a socket in the network namespace of the calling thread. */
     public static Netlink open() throws IOException {
-        return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, 0));
+        return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, ROUTE));
     }
 
     /** Opens a socket for what the kernel does to packets on their way (XFRM). */
@@ -266,6 +276,30 @@ public final class Netlink implements AutoCloseable {
                 "set link " + index + " up");
     }
 
+    /** Makes a link a port of a bridge. */
+    void setMaster(int index, int bridge) throws IOException {
+        change(
+                new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE)
+                        .link(0, index, 0, 0)
+                        .attribute(LINK_MASTER, bridge),
+                "attach link " + index + " to a bridge");
+    }
+
+    /** Gives another namespace an id in this one, so that a {@link NetlinkMonitor} here reports its changes. */
+    public void monitorNamespace(Path file) throws IOException {
+        int namespace = LinuxFiles.open(file, LinuxFiles.O_RDONLY);
+        try {
+            create(
+                    new NetlinkMessage(NEW_NAMESPACE_ID, REQUEST | ACKNOWLEDGE)
+                            .bytes(0, 0, 0, 0)
+                            .attribute(NAMESPACE_DESCRIPTOR, namespace)
+                            .attribute(NAMESPACE_ID, -1),
+                    "assign an id to the namespace " + file);
+        } finally {
+            LinuxFiles.close(namespace);
+        }
+    }
+
     /** Writes something on a link, for whoever looks at it later. */
     public void alias(int index, String alias) throws IOException {
         change(
@@ -332,13 +366,7 @@ public final class Netlink implements AutoCloseable {
         if (address.isIpv4() && address.length() < 31) {
             message.attribute(ADDRESS_BROADCAST, address.last().getAddress());
         }
-        try {
-            change(message, "give link " + index + " the address " + address);
-        } catch (LinuxException e) {
-            if (e.number() != LinuxException.EEXIST) {
-                throw e;
-            }
-        }
+        create(message, "give link " + index + " the address " + address);
     }
 
     public void deleteAddress(int index, Subnet address) throws IOException {
@@ -459,6 +487,36 @@ public final class Netlink implements AutoCloseable {
                 "add the route to " + destination);
     }
 
+    /** Adds the route that the kernel creates with an address, in case it was deleted. The link must be up. */
+    public void restorePrefixRoute(int link, Subnet address) throws IOException {
+        Subnet prefix = address.network();
+        if (!hasPrefixRoute(routes(), link, address)) {
+            byte[] bytes = prefix.address().getAddress();
+            int scope = address.isIpv4() ? ROUTE_SCOPE_LINK : 0;
+            NetlinkMessage message = new NetlinkMessage(NEW_ROUTE, REQUEST | ACKNOWLEDGE | CREATE | APPEND)
+                    .bytes(family(bytes), prefix.length(), 0, 0)
+                    .bytes(ROUTE_TABLE_MAIN, ROUTE_PROTOCOL_KERNEL, scope, ROUTE_UNICAST)
+                    .number(0)
+                    .attribute(ROUTE_DESTINATION, bytes)
+                    .attribute(ROUTE_LINK, link);
+            if (address.isIpv4()) {
+                message.attribute(ROUTE_SOURCE, address.address().getAddress());
+            } else {
+                message.attribute(ROUTE_PRIORITY, ROUTE_PRIORITY_IPV6);
+            }
+            create(message, "add the route to " + prefix);
+        }
+    }
+
+    /** Whether the subnet of an address is routed to its link; a host address needs no route. */
+    static boolean hasPrefixRoute(List<Route> routes, int link, Subnet address) {
+        Subnet prefix = address.network();
+        return address.length() == (address.isIpv4() ? 32 : 128)
+                || routes.stream()
+                        .anyMatch(each ->
+                                each.link() == link && each.destination().equals(prefix));
+    }
+
     // ---- exchange
 
     record Attribute(int type, ByteBuffer value) {
@@ -503,6 +561,17 @@ public final class Netlink implements AutoCloseable {
         }
     }
 
+    /** Creates something that may exist already. */
+    private void create(NetlinkMessage message, String what) throws IOException {
+        try {
+            change(message, what);
+        } catch (LinuxException e) {
+            if (e.number() != LinuxException.EEXIST) {
+                throw e;
+            }
+        }
+    }
+
     List<ByteBuffer> dump(NetlinkMessage message, int type) throws IOException {
         return request(message, type);
     }
@@ -544,8 +613,12 @@ public final class Netlink implements AutoCloseable {
         }
     }
 
-    /** One message of the kernel, behind its header. */
-    record Answer(int type, int flags, int sequence, ByteBuffer body) {}
+    /**
+     * One message of the kernel, behind its header.
+     *
+     * @param sender of a notification: the port id of the socket that made the change, usually its process id
+     */
+    record Answer(int type, int flags, int sequence, int sender, ByteBuffer body) {}
 
     /** Takes apart what was received at once; what is cut off is left out. */
     static List<Answer> answers(ByteBuffer received) {
@@ -559,10 +632,10 @@ public final class Netlink implements AutoCloseable {
             int type = received.getShort() & 0xffff;
             int flags = received.getShort();
             int sequence = received.getInt();
-            received.getInt();
+            int sender = received.getInt();
             ByteBuffer body =
                     received.duplicate().order(ByteOrder.nativeOrder()).limit(start + length);
-            answers.add(new Answer(type, flags, sequence, body));
+            answers.add(new Answer(type, flags, sequence, sender, body));
             received.position(Math.min(received.limit(), (start + length + 3) & ~3));
         }
         return answers;

@@ -3,16 +3,46 @@ package io.skep.network.kernel;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.concurrent.TimeUnit;
 
 /** Runs small programs of the system in a network namespace. */
 public final class Programs {
+    private static final int WRITERS_MAX = 256;
+    private static final long WRITER_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** When the latest programs that were fed rules started, by process id, the oldest first. Guarded by itself. */
+    private static final SequencedMap<Long, Long> WRITERS = new LinkedHashMap<>();
+
     private Programs() {}
+
+    /** Whether this process recently fed rules to the one with that id. */
+    static boolean isOwnChild(long pid) {
+        synchronized (WRITERS) {
+            Long started = WRITERS.get(pid);
+            return started != null && System.nanoTime() - started < WRITER_NANOS;
+        }
+    }
+
+    private static void remember(long pid) {
+        synchronized (WRITERS) {
+            WRITERS.putLast(pid, System.nanoTime());
+            if (WRITERS.size() > WRITERS_MAX) {
+                WRITERS.pollFirstEntry();
+            }
+        }
+    }
 
     /** Feeds a program, waits for its end and returns what it said; fails when it does. */
     public static String run(NetworkNamespace namespace, String input, String... command) throws IOException {
         // A program belongs to the namespace of the thread that starts it.
         Process process = namespace.run(
                 () -> new ProcessBuilder(command).redirectErrorStream(true).start());
+        if (!input.isEmpty()) {
+            // Before it has its input, and so before the kernel reports its change.
+            remember(process.pid());
+        }
         try (OutputStream to = process.getOutputStream()) {
             to.write(input.getBytes(StandardCharsets.UTF_8));
         }

@@ -182,11 +182,10 @@ final class OverlayLinks implements AutoCloseable {
             links.add(endpoint.hostLink());
             String who = differences.container(endpoint.container()) + " in " + where;
             Inventory inContainer = Inventory.of(container.getValue());
-            there.compareCable(
-                    differences,
-                    who,
-                    inContainer,
-                    cable(own, endpoint.hostLink(), endpoint.link(), endpoint.hardware(), endpoint.addresses()));
+            Bridges.Cable cable =
+                    cable(own, endpoint.hostLink(), endpoint.link(), endpoint.hardware(), endpoint.addresses());
+            there.comparePort(differences, who, cable.hostLink(), cable.bridge(), Differences.RESTART_CONTAINER);
+            inContainer.compareContainerEnd(differences, who, cable);
             for (Way way : ways(own, endpoint.addresses())) {
                 if (!inContainer.routes(way.destination(), way.gateway())) {
                     differences.add(

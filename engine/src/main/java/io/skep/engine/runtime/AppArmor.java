@@ -1,12 +1,15 @@
 package io.skep.engine.runtime;
 
 import io.skep.common.EngineException;
+import io.skep.linux.SearchPath;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The profiles of AppArmor that containers run under, where the kernel has it: Docker's default one, under its name, as
@@ -23,9 +26,13 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
             Path.of("/sbin/apparmor_parser"));
     static final String DEFAULT = "docker-default";
 
+    private static final Logger LOG = LoggerFactory.getLogger(AppArmor.class);
+
     /** What a container may not do, whatever its capabilities are. */
     private static final String RULES = """
             network,
+            # Also through socketcall, whose arguments seccomp cannot see.
+            deny network alg,
             capability,
             file,
             umount,
@@ -40,7 +47,7 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
 
             # Of /proc only what belongs to processes and the settings of shared memory may be written.
             deny @{PROC}/* w,
-            deny @{PROC}/{[^1-9],[^1-9][^0-9],[^1-9s][^0-9y][^0-9s],[^1-9][^0-9][^0-9][^0-9/]*}/** w,
+            deny @{PROC}/{[^1-9/],[^1-9/][^0-9/],[^1-9s/][^0-9y/][^0-9s/],[^1-9/][^0-9/][^0-9/][^0-9/]*}/** w,
             deny @{PROC}/sys/[^k]** w,
             deny @{PROC}/sys/kernel/{?,??,[^s][^h][^m]**} w,
             deny @{PROC}/sysrq-trigger rwklx,
@@ -94,6 +101,24 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
             throw EngineException.invalid("the AppArmor profile \"" + profile
                     + "\" is not loaded on this machine: load it with apparmor_parser");
         }
+        load();
+    }
+
+    /**
+     * Replaces the default profile that an earlier version loaded, for running containers too. Where Docker is
+     * installed, a loaded profile is left to it.
+     */
+    public void refresh() {
+        try {
+            if (isUsable() && isLoaded(DEFAULT) && SearchPath.find("dockerd").isEmpty()) {
+                load();
+            }
+        } catch (IOException e) {
+            LOG.warn("failed to update the AppArmor profile {}: {}", DEFAULT, e.getMessage());
+        }
+    }
+
+    private void load() throws IOException {
         Process process = new ProcessBuilder(parser.toString(), "-Kr")
                 .redirectErrorStream(true)
                 .start();
@@ -112,9 +137,16 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
         }
     }
 
-    /** @param folder where the host has what profiles include */
-    static String text(Path folder) {
-        return included(folder, "tunables/global").orElse("@{PROC}=/proc/")
+    /**
+     * Returns the default profile.
+     *
+     * @param folder where the host has what profiles include
+     */
+    public static String text(Path folder) {
+        // Under ABIs after 4.0, the rule "network" does not include unix sockets.
+        String abi = Files.exists(folder.resolve("abi/3.0")) ? "abi <abi/3.0>,\n" : "";
+        return abi
+                + included(folder, "tunables/global").orElse("@{PROC}=/proc/")
                 + "\nprofile " + DEFAULT + " flags=(attach_disconnected,mediate_deleted) {\n"
                 + included(folder, "abstractions/base").orElse("") + "\n" + RULES;
     }

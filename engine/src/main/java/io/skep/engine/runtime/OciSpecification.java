@@ -15,6 +15,8 @@ import io.skep.engine.record.Ulimit;
 import io.skep.engine.record.WeightDevice;
 import io.skep.engine.runtime.Devices.Device;
 import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -109,7 +111,7 @@ public final class OciSpecification {
             "CAP_BPF",
             "CAP_CHECKPOINT_RESTORE");
 
-    private static final List<String> MASKED_PATHS = List.of(
+    private static final List<String> MASKED_PATHS = withThrottleCounters(
             "/proc/acpi",
             "/proc/asound",
             "/proc/interrupts",
@@ -127,6 +129,19 @@ public final class OciSpecification {
             List.of("/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger");
 
     private OciSpecification() {}
+
+    /** Adds the thermal throttling counters of the CPUs, a side channel between containers. */
+    private static List<String> withThrottleCounters(String... paths) {
+        List<String> all = new ArrayList<>(List.of(paths));
+        Path cpus = Path.of("/sys/devices/system/cpu");
+        for (int cpu = 0; Files.exists(cpus.resolve("cpu" + cpu)); cpu++) {
+            Path counters = cpus.resolve("cpu" + cpu).resolve("thermal_throttle");
+            if (Files.exists(counters)) {
+                all.add(counters.toString());
+            }
+        }
+        return List.copyOf(all);
+    }
 
     /**
      * What the host adds to what the user asked for.
@@ -222,11 +237,10 @@ public final class OciSpecification {
         Collection<String> granted = capabilities(host, around.capabilities());
         Map<String, Object> capabilities = new LinkedHashMap<>();
         capabilities.put("bounding", granted);
-        // A process of another user gets its capabilities only through the files it executes.
-        if (around.uid() == 0) {
-            capabilities.put("effective", granted);
-            capabilities.put("permitted", granted);
-        }
+        // For a user other than root, execve keeps only the file's capabilities; with no_new_privs, only those of them
+        // that were permitted before.
+        capabilities.put("effective", granted);
+        capabilities.put("permitted", granted);
 
         Map<String, Object> process = new LinkedHashMap<>();
         process.put("terminal", config.getTty());

@@ -27,6 +27,9 @@ public final class Seccomp {
     private static final String ALLOW = "SCMP_ACT_ALLOW";
     private static final String ERROR = "SCMP_ACT_ERRNO";
 
+    /** Sockets to the kernel's crypto API, a repeated source of privilege escalations. */
+    private static final long AF_ALG = 38;
+
     /** Sockets to the hypervisor: they know no network namespace. */
     private static final long AF_VSOCK = 40;
 
@@ -76,7 +79,10 @@ public final class Seccomp {
             }
         }
         rules.add(rule(allowed, ALLOW));
-        rules.add(rule(List.of("socket"), ALLOW, argument(0, AF_VSOCK, 0, "SCMP_CMP_NE")));
+        // Three rules, because libseccomp cannot compare one argument twice in a rule.
+        rules.add(rule(List.of("socket"), ALLOW, argument(0, AF_ALG, 0, "SCMP_CMP_LT")));
+        rules.add(rule(List.of("socket"), ALLOW, argument(0, AF_ALG + 1, 0, "SCMP_CMP_EQ")));
+        rules.add(rule(List.of("socket"), ALLOW, argument(0, AF_VSOCK, 0, "SCMP_CMP_GT")));
         for (long personality : PERSONALITIES) {
             rules.add(rule(List.of("personality"), ALLOW, argument(0, personality, 0, "SCMP_CMP_EQ")));
         }

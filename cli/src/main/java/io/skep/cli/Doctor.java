@@ -7,6 +7,9 @@ import io.skep.cli.KernelFeatures.Feature;
 import io.skep.daemon.config.Configuration;
 import io.skep.daemon.config.Configuration.TlsMode;
 import io.skep.daemon.config.Host;
+import io.skep.linux.KernelVersion;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -14,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -27,6 +31,17 @@ final class Doctor {
             new Feature("veth", "CONFIG_VETH"),
             new Feature("vxlan", "CONFIG_VXLAN"),
             new Feature("nf_tables", "CONFIG_NF_TABLES"));
+    /** The nftables expressions of published ports, virtual IPs and the routing mesh. */
+    private static final List<Feature> NFTABLES = List.of(
+            new Feature("nf_conntrack_netlink", "CONFIG_NF_CT_NETLINK"),
+            new Feature("nft_chain_nat", "CONFIG_NFT_NAT"),
+            new Feature("nft_ct", "CONFIG_NFT_CT"),
+            new Feature("nft_fib_inet", "CONFIG_NFT_FIB_INET"),
+            new Feature("nft_masq", "CONFIG_NFT_MASQ"),
+            new Feature("nft_nat", "CONFIG_NFT_NAT"),
+            new Feature("nft_numgen", "CONFIG_NFT_NUMGEN"),
+            new Feature("nft_reject_inet", "CONFIG_NFT_REJECT_INET"));
+
     private static final List<Feature> ENCRYPTION = List.of(new Feature("esp4", "CONFIG_INET_ESP"));
     private static final int USUAL_MTU = 1500;
     private static final long DISK_NEEDED_BYTES = 256L << 20;
@@ -55,7 +70,12 @@ final class Doctor {
     /** What containers need of the kernel. */
     List<Finding> kernel() {
         KernelFeatures kernel = new KernelFeatures(root);
-        List<Feature> missing = kernel.missing(NEEDED);
+        Optional<String> tooOld = KernelVersion.problem(kernel.release());
+        if (tooOld.isPresent()) {
+            return List.of(Finding.fail(KERNEL, tooOld.get(), KernelVersion.UPGRADE));
+        }
+        List<Feature> required = Stream.concat(NEEDED.stream(), NFTABLES.stream()).toList();
+        List<Feature> missing = kernel.missing(required);
         if (!missing.isEmpty() && kernel.isReplaced()) {
             return List.of(Finding.fail(
                     KERNEL,
@@ -66,7 +86,7 @@ final class Doctor {
             return List.of(Finding.warn(
                     KERNEL,
                     "nothing here tells what " + kernel.release() + " can do",
-                    "see that it has " + names(NEEDED)));
+                    "see that it has " + names(required)));
         }
         if (!missing.isEmpty()) {
             return List.of(Finding.fail(
@@ -75,7 +95,7 @@ final class Doctor {
                     "install the package with its further modules (Ubuntu on a Raspberry Pi: linux-modules-extra-raspi),"
                             + " or a kernel that has them"));
         }
-        Finding good = Finding.ok(KERNEL, kernel.release() + " has " + names(NEEDED));
+        Finding good = Finding.ok(KERNEL, kernel.release() + " has " + names(NEEDED) + " and its NAT modules");
         return kernel.missing(ENCRYPTION).isEmpty()
                 ? List.of(good, Finding.ok("encryption", "the kernel has ESP"))
                 : List.of(
@@ -164,6 +184,36 @@ final class Doctor {
                 "crun"));
         findings.add(program("nftables", List.of("nft"), "nftables"));
         return findings;
+    }
+
+    /** Whether {@code docker run --init} works. */
+    static Finding init(String path) {
+        return path.isEmpty()
+                ? Finding.warn("init", "no init is installed, so containers with --init fail", "apt install tini")
+                : Finding.ok("init", path);
+    }
+
+    /** The distribution's containerd, if it runs beside Skep's own and has no containers. */
+    List<Finding> idleContainerd() {
+        Path state = root.resolve("run/containerd");
+        if (!configuration.engine().containerd().isEmpty()
+                || !Files.exists(state.resolve("containerd.sock"))
+                || isInstalled.test("dockerd")) {
+            return List.of();
+        }
+        // One directory per namespace, and in it one per running container.
+        Path tasks = state.resolve("io.containerd.runtime.v2.task");
+        try (Stream<Path> paths = Files.walk(tasks, 2)) {
+            return paths.anyMatch(path -> path.getNameCount() == tasks.getNameCount() + 2)
+                    ? List.of()
+                    : List.of(Finding.warn(
+                            "containerd",
+                            "the system's containerd runs no containers and uses about 45 MB; Skep starts its own",
+                            "unless something else needs it, run systemctl disable --now containerd"));
+        } catch (IOException | UncheckedIOException _) {
+            // Only root can tell.
+            return List.of();
+        }
     }
 
     private Finding program(String subject, List<String> names, String debianPackage) {

@@ -4,6 +4,7 @@ import io.skep.daemon.config.Arguments;
 import io.skep.daemon.config.Configuration;
 import io.skep.daemon.config.LoadedConfiguration;
 import io.skep.daemon.config.Surroundings;
+import io.skep.engine.runtime.Host;
 import io.skep.linux.LinuxClock;
 import io.skep.linux.Machine;
 import io.skep.linux.SearchPath;
@@ -52,6 +53,8 @@ final class DoctorCommand implements Callable<Integer> {
                 findings.addAll(doctor.kernel());
                 findings.add(doctor.memory());
                 findings.addAll(doctor.programs());
+                findings.add(Doctor.init(Host.probe().init()));
+                findings.addAll(doctor.idleContainerd());
             }
             findings.addAll(doctor.smallBoard(Machine.memoryBytes()));
             findings.add(clock(LinuxClock.isSynchronised()));

@@ -34,15 +34,45 @@ class DoctorTest {
                 kernel/net/bridge/bridge.ko.xz: kernel/net/802/stp.ko.xz
                 kernel/drivers/net/veth.ko.xz:
                 kernel/net/netfilter/nf_tables.ko.xz:
+                kernel/net/netfilter/nf_conntrack_netlink.ko.xz:
+                kernel/net/netfilter/nft_chain_nat.ko.xz:
+                kernel/net/netfilter/nft_ct.ko.xz:
+                kernel/net/netfilter/nft_fib_inet.ko.xz:
+                kernel/net/netfilter/nft_masq.ko.xz:
+                kernel/net/netfilter/nft_nat.ko.xz:
+                kernel/net/netfilter/nft_reject_inet.ko.xz:
                 """);
         assertThat(doctor().kernel()).singleElement().satisfies(finding -> {
             assertThat(finding.level()).isEqualTo(Level.FAIL);
-            assertThat(finding.what()).isEqualTo("6.12.0-rpi has no vxlan");
+            assertThat(finding.what()).isEqualTo("6.12.0-rpi has no vxlan, nft_numgen");
         });
-        write("lib/modules/6.12.0-rpi/modules.builtin", "kernel/drivers/net/vxlan/vxlan.ko\n");
+        write("lib/modules/6.12.0-rpi/modules.builtin", "kernel/drivers/net/vxlan/vxlan.ko\nkernel/net/netfilter/nft_numgen.ko\n");
         assertThat(doctor().kernel()).extracting(Finding::level).containsExactly(Level.OK, Level.WARN);
         write("boot/config-6.12.0-rpi", "CONFIG_INET_ESP=y\n");
         assertThat(doctor().kernel()).extracting(Finding::level).containsExactly(Level.OK, Level.OK);
+    }
+
+    @Test
+    void aKernelWithoutOpenat2Fails() throws IOException {
+        write("proc/sys/kernel/osrelease", "5.4.0-216-generic\n");
+        assertThat(doctor().kernel())
+                .singleElement()
+                .asString()
+                .startsWith("FAIL")
+                .contains("5.4.0-216-generic lacks openat2", "Linux 5.6 or newer");
+        write("proc/sys/kernel/osrelease", "5.10.0-35-arm64\n");
+        assertThat(doctor().kernel()).extracting(Finding::level).doesNotContain(Level.FAIL);
+    }
+
+    @Test
+    void aSystemContainerdIsReportedOnlyWhileNothingUsesIt() throws IOException {
+        Path tasks = Files.createDirectories(root.resolve("run/containerd/io.containerd.runtime.v2.task/default"));
+        assertThat(doctor().idleContainerd()).isEmpty();
+        write("run/containerd/containerd.sock", "");
+        assertThat(doctor().idleContainerd()).singleElement().asString().endsWith("systemctl disable --now containerd");
+        assertThat(doctor("dockerd").idleContainerd()).isEmpty();
+        Files.createDirectory(tasks.resolve("web"));
+        assertThat(doctor().idleContainerd()).isEmpty();
     }
 
     @Test

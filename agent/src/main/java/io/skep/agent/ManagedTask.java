@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  *                           │                           │               │
  *                           └ REJECTED                  └─── FAILED ────┘
  * any of them, once the desired state is SHUTDOWN or more: ─shutdown (terminate)→ SHUTDOWN
+ * STARTING or RUNNING, when the host shuts down: → SHUTDOWN
  * </pre>
  *
  * <p>ASSIGNED, ACCEPTED and READY are left only when the desired state is beyond them; PREPARING, STARTING and RUNNING
@@ -336,7 +337,10 @@ final class ManagedTask {
             Duration next = removalRetry.multipliedBy(2);
             removalRetry = next.compareTo(REMOVAL_RETRY_MAX) > 0 ? REMOVAL_RETRY_MAX : next;
         } else if (!operation.cancelled) {
-            if (reason instanceof TaskFailure task && task.isWaiting()) {
+            if (reason instanceof TaskFailure task && task.isHostShutdown()) {
+                // Managers replace such a task without counting a restart attempt or a finished job.
+                move(TaskState.SHUTDOWN, String.valueOf(reason.getMessage()));
+            } else if (reason instanceof TaskFailure task && task.isWaiting()) {
                 explain(String.valueOf(reason.getMessage()));
                 pause(RETRY);
             } else if (reason instanceof TaskFailure task && task.isTemporary()) {

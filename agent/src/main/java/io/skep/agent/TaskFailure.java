@@ -5,7 +5,8 @@ public final class TaskFailure extends Exception {
     private enum Kind {
         FATAL,
         TEMPORARY,
-        WAITING
+        WAITING,
+        HOST_SHUTDOWN
     }
 
     private final Kind kind;
@@ -44,8 +45,17 @@ public final class TaskFailure extends Exception {
                 Kind.FATAL);
     }
 
+    /** The task was stopped because its host shut down: it has neither failed nor completed. */
+    public static TaskFailure hostShutdown() {
+        return new TaskFailure("stopped because the host shut down", Kind.HOST_SHUTDOWN);
+    }
+
     public boolean isTemporary() {
-        return kind != Kind.FATAL;
+        return kind == Kind.TEMPORARY || kind == Kind.WAITING;
+    }
+
+    boolean isHostShutdown() {
+        return kind == Kind.HOST_SHUTDOWN;
     }
 
     boolean isWaiting() {

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A replacement starts when the restart delay since its creation is over, and when all tasks of the slot that are to
  * go have stopped, for which it waits a minute at most. The delay is there for tasks that fail again and again. So
- * there is none when the predecessor's node is drained, when the predecessor was lost with its node, and when it was of
+ * there is none when the predecessor's node is drained, when the predecessor was lost or shut down with its node, and when it was of
  * another version of the service: an update is no restart.
  */
 final class RestartSupervisor implements Loop {
@@ -299,7 +299,9 @@ final class RestartSupervisor implements Loop {
     private static boolean lostItsNode(ClusterState state, Task task) {
         Node node = state.nodes().get(task.getNodeId());
         boolean drained = node != null && node.getSpec().getAvailability() == Availability.DRAIN;
-        return drained || (TaskStates.losesTasks(node) && !TaskStates.isTerminal(task));
+        // A node reports SHUTDOWN unasked when its host shuts down.
+        boolean stopped = task.getStatus().getState() == TaskState.SHUTDOWN;
+        return drained || stopped || (TaskStates.losesTasks(node) && !TaskStates.isTerminal(task));
     }
 
     private static Duration delay(Task task) {

@@ -39,6 +39,15 @@ class JobOrchestratorTest {
     }
 
     @Test
+    void aTaskStoppedByAHostShutdownRunsAgain() {
+        cluster.create(job(1, 1));
+        cluster.report(cluster.tasksOf("job-id").getFirst().getId(), TaskState.SHUTDOWN);
+        cluster.work();
+
+        assertThat(states("job-id")).containsExactlyInAnyOrder(TaskState.SHUTDOWN, TaskState.COMPLETE);
+    }
+
+    @Test
     void aFailedTaskIsTriedAgainInItsSlot() {
         cluster.create(job(1, 1));
         cluster.pass(Duration.ZERO);

@@ -111,6 +111,17 @@ class OrchestrationTest {
         assertThat(cluster.tasksOf("web-id")).hasSize(3).allMatch(TaskStates::isTerminal);
     }
 
+    @Test
+    void aTaskStoppedByAHostShutdownIsReplacedAtOnceAndUsesNoAttempt() {
+        restarted("web", restart(RestartCondition.ON_FAILURE, 1), null);
+        cluster.work();
+        for (int i = 0; i < 3; i++) {
+            cluster.report(cluster.tasksOf("web-id").getLast().getId(), TaskState.SHUTDOWN);
+            cluster.work();
+            cluster.assertRunning("web-id", 1);
+        }
+    }
+
     private void keepHistory(long limit) {
         cluster.change(transaction -> {
             Cluster.Builder changed = TestKit.cluster();

@@ -1,10 +1,16 @@
 package io.skep.daemon;
 
 import io.skep.linux.LinuxSockets;
+import io.skep.linux.SearchPath;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,6 +24,7 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceManager.class);
     private static final int FIRST_DESCRIPTOR = 3;
     private static final int SOCKETS_MAX = 1024;
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
 
     ServiceManager {
         sockets = List.copyOf(sockets);
@@ -65,6 +72,36 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
 
     void stopping() {
         tell("STOPPING=1");
+    }
+
+    /** Asks for this much more time to stop, counted from now. */
+    void extendTimeout(Duration more) {
+        tell("EXTEND_TIMEOUT_USEC=" + TimeUnit.MICROSECONDS.convert(more));
+    }
+
+    /** Returns whether systemd is shutting the host down, as opposed to stopping or restarting this service. */
+    boolean isHostShuttingDown() throws InterruptedException {
+        Optional<String> systemctl = SearchPath.find("systemctl");
+        if (notifySocket.isEmpty() || systemctl.isEmpty()) {
+            return false;
+        }
+        ProcessBuilder query =
+                new ProcessBuilder(systemctl.get(), "is-system-running").redirectError(ProcessBuilder.Redirect.DISCARD);
+        // systemctl would report its own exit status there.
+        query.environment().remove("NOTIFY_SOCKET");
+        try {
+            Process process = query.start();
+            try (InputStream state = process.getInputStream()) {
+                if (!process.waitFor(QUERY_TIMEOUT)) {
+                    process.destroyForcibly();
+                    throw new IOException("timed out");
+                }
+                return new String(state.readAllBytes(), StandardCharsets.UTF_8).strip().equals("stopping");
+            }
+        } catch (IOException e) {
+            LOG.warn("failed to ask systemd whether the host is shutting down; containers keep running", e);
+            return false;
+        }
     }
 
     private void tell(String state) {

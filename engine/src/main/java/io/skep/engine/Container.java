@@ -116,6 +116,9 @@ public final class Container implements ImageOrigin {
         @Nullable
         ProcessDescriptor process;
 
+        /** Whether the stop signal was sent. */
+        boolean stopping;
+
         Run(Output output) {
             this.output = output;
         }
@@ -326,6 +329,7 @@ public final class Container implements ImageOrigin {
                 case REMOVING, DEAD ->
                     throw EngineException.conflict("container is marked for removal and cannot be started");
                 default -> {
+                    refuseIfShuttingDown();
                     cancelRestart();
                     restartPause = RESTART_PAUSE_MIN;
                     record = record.toBuilder()
@@ -376,7 +380,7 @@ public final class Container implements ImageOrigin {
     /** Makes a run. Called under the lock; when it fails nothing is left of it but the reason. */
     private void launch() {
         ContainerStatus before = status() == ContainerStatus.RESTARTING ? ContainerStatus.EXITED : status();
-        change(state -> state.setSupposedToRun(true));
+        change(state -> state.setSupposedToRun(true).clearStoppedAtShutdown());
         Run made = null;
         leftovers.again();
         leftovers.forget();
@@ -511,7 +515,7 @@ public final class Container implements ImageOrigin {
                 parts.host().capabilities(),
                 joined(host),
                 Devices.of(host),
-                host.getInit() ? parts.host().init() : "");
+                host.getInit() ? parts.host().requireInit() : "");
     }
 
     private String cgroupPath() {
@@ -563,9 +567,20 @@ public final class Container implements ImageOrigin {
                 .update(UpdateContainerRequest.newBuilder()
                         .setContainer(io.skep.containerd.containers.Container.newBuilder()
                                 .setId(id())
-                                .setSpec(OciSpecification.of(ofProcesses(), record.getHostConfig(), surroundings)))
+                                .setSpec(OciSpecification.of(ofProcesses(), withSupportedLimits(), surroundings)))
                         .setUpdateMask(FieldMask.newBuilder().addPaths("spec"))
                         .build());
+    }
+
+    /** The host may have booted with fewer cgroup controllers since the creation. The record keeps the limits. */
+    private HostConfig withSupportedLimits() {
+        HostConfig host = record.getHostConfig();
+        List<String> discarded = new ArrayList<>();
+        Resources supported = parts.host().controllers().possible(host.getResources(), discarded::add);
+        if (!supported.equals(host.getResources())) {
+            LOG.warn("container {} starts without some of its limits: {}", record.getName(), String.join(" ", discarded));
+        }
+        return host.toBuilder().setResources(supported).build();
     }
 
     // ---- pipes
@@ -694,11 +709,13 @@ public final class Container implements ImageOrigin {
                 health = null;
             }
             Duration lasted = Duration.between(Times.of(record.getState().getStartedAt()), at);
-            boolean byPolicy = mustRestart(exit.code());
+            // The next engine applies the restart policy to such a container, or removes it.
+            boolean atShutdown = record.getState().getStoppedAtShutdown();
+            boolean byPolicy = !atShutdown && mustRestart(exit.code());
             again = byPolicy || restartedByUser;
-            remove = !again && record.getHostConfig().getAutoRemove();
+            remove = !again && !atShutdown && record.getHostConfig().getAutoRemove();
             change(state -> state.setStatus(again ? ContainerStatus.RESTARTING : ContainerStatus.EXITED)
-                    .setSupposedToRun(again)
+                    .setSupposedToRun(again || atShutdown)
                     .setPid(0)
                     .setRestartCount(state.getRestartCount() + (byPolicy ? 1 : 0)));
             if (byPolicy) {
@@ -790,7 +807,7 @@ public final class Container implements ImageOrigin {
     private void restartNow() {
         lock.lock();
         try {
-            if (status() != ContainerStatus.RESTARTING) {
+            if (status() != ContainerStatus.RESTARTING || parts.shuttingDown().get()) {
                 return;
             }
             try {
@@ -818,12 +835,53 @@ public final class Container implements ImageOrigin {
         if (!isRunning() && status() != ContainerStatus.RESTARTING) {
             throw EngineException.notModified("container " + id() + " is stopped already");
         }
+        String asked = signal.isEmpty() ? record.getConfig().getStopSignal() : signal;
+        stop(Signals.number(asked, Signals.TERM), timeout != null ? timeout : stopTimeout());
+    }
+
+    /** Returns how long the container may take to stop; negative for no limit. */
+    public Duration stopTimeout() {
         Config config = record.getConfig();
-        Duration patience = timeout != null
-                ? timeout
-                : config.hasStopTimeout() ? Duration.ofSeconds(config.getStopTimeout()) : STOP_TIMEOUT;
-        String asked = signal.isEmpty() ? config.getStopSignal() : signal;
-        stop(Signals.number(asked, Signals.TERM), patience);
+        return config.hasStopTimeout() ? Duration.ofSeconds(config.getStopTimeout()) : STOP_TIMEOUT;
+    }
+
+    /** Stops the container with its stop signal, without counting that as a stop by its user. */
+    void stopForShutdown(Duration timeout) throws InterruptedException {
+        int signal = Signals.number(record.getConfig().getStopSignal(), Signals.TERM);
+        Run current;
+        boolean signalled = false;
+        lock.lock();
+        try {
+            current = run;
+            if (current == null) {
+                return;
+            }
+            // Many programs take a second signal as the order to exit at once.
+            if (!current.stopping && signal(current, signal)) {
+                signalled = true;
+                current.stopping = true;
+                change(state -> state.setStoppedAtShutdown(true));
+                if (health != null) {
+                    health.stop();
+                }
+                thaw();
+            }
+        } finally {
+            lock.unlock();
+        }
+        if (signalled) {
+            awaitStop(current, signal, timeout);
+        } else if (!awaitExit(current, timeout)) {
+            killAll(current);
+            awaitKilled(current);
+        }
+    }
+
+    private void refuseIfShuttingDown() {
+        if (parts.shuttingDown().get()) {
+            throw new EngineException(
+                    EngineException.Kind.UNAVAILABLE, "cannot start container " + id() + ": the host is shutting down");
+        }
     }
 
     /** @param patience until the container is killed; negative for ever */
@@ -842,11 +900,19 @@ public final class Container implements ImageOrigin {
             if (current == null) {
                 return;
             }
-            signal(current, signal);
+            if (!record.getState().getStoppedAtShutdown()) {
+                signal(current, signal);
+            }
+            current.stopping = true;
             thaw();
         } finally {
             lock.unlock();
         }
+        awaitStop(current, signal, patience);
+    }
+
+    /** Waits for a run that was sent its stop signal, and kills it after the timeout. */
+    private void awaitStop(Run current, int signal, Duration patience) throws InterruptedException {
         tell("kill", Map.of("signal", Integer.toString(signal)));
         if (signal == Signals.KILL || !awaitExit(current, patience)) {
             killAll(current);
@@ -919,6 +985,7 @@ public final class Container implements ImageOrigin {
 
     /** Stops the container, if it runs, and starts it. */
     public void restart(String signal, @Nullable Duration timeout) throws InterruptedException {
+        refuseIfShuttingDown();
         if (isRunning() || status() == ContainerStatus.RESTARTING) {
             setRestartedByUser(true);
             try {
@@ -1499,7 +1566,8 @@ public final class Container implements ImageOrigin {
                     .setExitCode(code)
                     .setFinishedAt(Times.of(at)));
             takeBackLater();
-            if (mustRestart(code)) {
+            // To on-failure, a run that the shutdown cut short has failed, even with exit code 0.
+            if (mustRestart(before.getStoppedAtShutdown() ? UNKNOWN_CODE : code)) {
                 restartAtOnce();
             } else {
                 resumeEnded();

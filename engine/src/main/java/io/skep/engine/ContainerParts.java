@@ -5,12 +5,14 @@ import io.skep.containerd.Containerd;
 import io.skep.containerd.Layers;
 import io.skep.engine.runtime.Host;
 import io.skep.engine.runtime.Runtimes;
+import io.skep.engine.volume.DockerDataRoot;
 import io.skep.engine.volume.MountSource;
 import io.skep.network.Networking;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -22,6 +24,7 @@ import java.util.function.Consumer;
  * @param executor virtual threads
  * @param timer must not be held up
  * @param events hears what happens; must return at once
+ * @param shuttingDown set once the host shuts down; no container starts afterwards
  */
 record ContainerParts(
         Containerd containerd,
@@ -31,10 +34,12 @@ record ContainerParts(
         Path pipeFolder,
         Networking networking,
         MountSource mounts,
+        DockerDataRoot dockerDataRoot,
         Runtimes runtimes,
         Host host,
         String cgroupParent,
         InstantSource clock,
         ExecutorService executor,
         ScheduledExecutorService timer,
-        Consumer<EngineEvent> events) {}
+        Consumer<EngineEvent> events,
+        AtomicBoolean shuttingDown) {}

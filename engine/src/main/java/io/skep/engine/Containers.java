@@ -25,15 +25,20 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -51,6 +56,10 @@ public final class Containers {
     private static final Logger LOG = LoggerFactory.getLogger(Containers.class);
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]+");
     private static final int ID_BYTES = 32;
+    private static final Duration UNLIMITED_STOP_TIMEOUT = Duration.ofMinutes(5);
+
+    /** Time to kill a container after its grace period and to record its exit. */
+    private static final Duration STOP_MARGIN = Duration.ofMinutes(1);
 
     private final ContainerParts parts;
     private final ImageSource images;
@@ -97,6 +106,47 @@ public final class Containers {
                 each.get();
             } catch (ExecutionException e) {
                 LOG.error("A container could not be taken over", e.getCause());
+            }
+        }
+    }
+
+    /** Starts no container from now on, neither on request nor by a restart policy. */
+    public void beginShutdown() {
+        parts.shuttingDown().set(true);
+    }
+
+    public boolean isShuttingDown() {
+        return parts.shuttingDown().get();
+    }
+
+    /**
+     * Stops all containers at the same time, after {@link #beginShutdown}, and waits for them. The next engine applies
+     * their restart policies.
+     *
+     * @param timeouts the grace period of a container; an unlimited one counts as five minutes
+     */
+    public void stopForShutdown(Function<Container, Duration> timeouts) throws InterruptedException {
+        Map<Container, Future<?>> stops = new LinkedHashMap<>();
+        Duration longest = Duration.ZERO;
+        for (Container container : all()) {
+            Duration wanted = timeouts.apply(container);
+            Duration timeout = wanted.isNegative() ? UNLIMITED_STOP_TIMEOUT : wanted;
+            longest = timeout.compareTo(longest) > 0 ? timeout : longest;
+            stops.put(container, parts.executor().submit(() -> {
+                container.stopForShutdown(timeout);
+                return null;
+            }));
+        }
+        long startedNanos = System.nanoTime();
+        for (Map.Entry<Container, Future<?>> stop : stops.entrySet()) {
+            String name = stop.getKey().record().getName();
+            Duration left = longest.plus(STOP_MARGIN).minusNanos(System.nanoTime() - startedNanos);
+            try {
+                stop.getValue().get(left.toMillis(), TimeUnit.MILLISECONDS);
+            } catch (ExecutionException e) {
+                LOG.warn("failed to stop container {}", name, e.getCause());
+            } catch (TimeoutException e) {
+                LOG.warn("failed to stop container {}: timed out", name);
             }
         }
     }
@@ -206,9 +256,8 @@ public final class Containers {
                 throw EngineException.invalid("invalid environment variable: " + variable);
             }
         }
-        if (host.getInit() && parts.host().init().isEmpty()) {
-            throw EngineException.invalid(
-                    "Init is not supported on this machine: install docker-init, tini or catatonit");
+        if (host.getInit()) {
+            var _ = parts.host().requireInit();
         }
         parts.runtimes().check(host.getRuntime());
         logs.check(host.getLogConfig());
@@ -239,8 +288,10 @@ public final class Containers {
             parts.networking().check(record.build());
             Map<String, EndpointSettings> places = parts.networking().planned(record.build());
             record.clearEndpoints().putAllEndpoints(places);
-            record.addAllMounts(
-                    parts.mounts().create(record.build(), each -> require(each).record()));
+            ContainerRecord toMount = record.clone()
+                    .setHostConfig(parts.dockerDataRoot().redirect(record.getHostConfig()))
+                    .build();
+            record.addAllMounts(parts.mounts().create(toMount, each -> require(each).record()));
             Files.createDirectories(parts.folder().of(id));
             ContainerRecord complete = record.build();
             log = logs.open(complete);

@@ -19,12 +19,14 @@ import io.skep.engine.runtime.ControlGroupParent;
 import io.skep.engine.runtime.Host;
 import io.skep.engine.runtime.RuntimeVersion;
 import io.skep.engine.runtime.Runtimes;
+import io.skep.engine.volume.DockerDataRoot;
 import io.skep.engine.volume.VolumeMounts;
 import io.skep.engine.volume.Volumes;
 import io.skep.image.ImagePeers;
 import io.skep.image.ImageStore;
 import io.skep.image.Images;
 import io.skep.image.oci.Registries;
+import io.skep.linux.KernelVersion;
 import io.skep.linux.SearchPath;
 import io.skep.network.LocalNetworking;
 import io.skep.network.NetworkFiles;
@@ -47,6 +49,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -190,6 +193,8 @@ public final class Engine implements AutoCloseable {
                     "the engine is ready: {} containers",
                     made.containers().all().size());
             initVersion = RuntimeVersion.of(host.init());
+            KernelVersion.warning().ifPresent(LOG::warn);
+            AppArmor.OF_HOST.refresh();
         } catch (InterruptedException e) {
             started.completeExceptionally(
                     new EngineException(EngineException.Kind.UNAVAILABLE, "the engine is stopping", e));
@@ -266,13 +271,15 @@ public final class Engine implements AutoCloseable {
                 settings.execRoot().resolve("pipes"),
                 networking,
                 new VolumeMounts(volumes, settings.execRoot().resolve("mounts"), executor),
+                new DockerDataRoot(DockerDataRoot.DEFAULT, root.toAbsolutePath()),
                 usable,
                 host,
                 cgroupParent.path(),
                 InstantSource.system(),
                 executor,
                 timer,
-                events::tell);
+                events::tell,
+                new AtomicBoolean());
         Containers containers = new Containers(
                 parts, store, new LogDrivers(folder::of, loops, executor, LogDrivers.JOURNAL), settings.containers());
         Images images = new Images(
@@ -429,6 +436,7 @@ public final class Engine implements AutoCloseable {
 
     private List<String> warnings(@Nullable Started now) {
         List<String> warnings = new ArrayList<>(host.controllers().warnings());
+        KernelVersion.warning().ifPresent(warning -> warnings.add("WARNING: " + warning));
         if (now != null && !now.networks().warning().isEmpty()) {
             warnings.add("WARNING: " + now.networks().warning());
         }
@@ -474,7 +482,12 @@ public final class Engine implements AutoCloseable {
             return;
         }
         try {
-            started.join().networking().close();
+            Started now = started.join();
+            if (now.containers().isShuttingDown()) {
+                // No task is left, so the routing mesh and the overlay networks go too, and other nodes are told.
+                now.networks().cluster().leaveCluster();
+            }
+            now.networking().close();
         } catch (IOException e) {
             LOG.warn("The networks cannot be taken back as a whole: {}", e.getMessage());
         }

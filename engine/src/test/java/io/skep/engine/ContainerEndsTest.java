@@ -80,6 +80,52 @@ final class ContainerEndsTest {
         return container;
     }
 
+    private Container stoppingSlowly(String policy) throws Exception {
+        CreateContainer asked = TestEngine.asked(
+                HostConfig.newBuilder()
+                        .setRestartPolicy(RestartPolicy.newBuilder().setName(policy))
+                        .build(),
+                Config.newBuilder()
+                        .setStopSignal("SIGUSR1")
+                        .addAllCmd(List.of(
+                                "sh",
+                                "-c",
+                                "trap 'sleep 0.2; echo flushed; exit 0' USR1; echo up; while true; do sleep 0.05; done"))
+                        .build());
+        Container container = engine.containers().create("", asked, "");
+        container.start();
+        TestEngine.awaitLine(container, "up");
+        return container;
+    }
+
+    @Test
+    void aHostShutdownStopsContainersGracefullyAndTheirRestartPoliciesApplyAfterwards() throws Exception {
+        Container once = stoppingSlowly("no");
+        List<Container> returning = List.of(stoppingSlowly("unless-stopped"), stoppingSlowly("on-failure"));
+        Container stoppedBefore = stoppingSlowly("unless-stopped");
+        stoppedBefore.stop("", null);
+        Container deaf = engine.sleeper(HostConfig.getDefaultInstance());
+
+        engine.containers().beginShutdown();
+        engine.containers().stopForShutdown(each -> each == deaf ? Duration.ofMillis(100) : each.stopTimeout());
+        assertThat(engine.containers().all()).allMatch(each -> status(each) == ContainerStatus.EXITED);
+        assertThatThrownBy(once::start).hasMessageEndingWith("the host is shutting down");
+
+        engine.events.clear();
+        engine.startAgain();
+        engine.awaitEvent(event -> event.action().equals("start"));
+        engine.awaitEvent(event -> event.action().equals("start"));
+        assertThat(engine.containers().all().stream().filter(Container::isRunning))
+                .extracting(Container::id)
+                .containsExactlyInAnyOrderElementsOf(
+                        returning.stream().map(Container::id).toList());
+        Container after = engine.containers().require(once.id());
+        assertThat(TestEngine.log(after)).containsExactly("up", "flushed");
+        assertThat(after.record().getState().getExitCode()).isZero();
+        assertThat(engine.containers().require(deaf.id()).record().getState().getExitCode())
+                .isEqualTo(137);
+    }
+
     @Test
     void theSignalThatStopsAContainerIsItsOwn() throws Exception {
         for (String[] each : new String[][] {{"QUIT", "SIGQUIT"}, {"TERM", ""}, {"USR1", ""}}) {

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.skep.common.EngineException;
+import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.DeviceMapping;
 import io.skep.engine.record.DeviceRequest;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.LogConfig;
+import io.skep.engine.record.Mount;
 import io.skep.engine.record.Resources;
 import io.skep.engine.record.StringList;
 import io.skep.engine.record.ThrottleDevice;
@@ -26,6 +28,7 @@ import io.skep.engine.runtime.Seccomp;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -242,10 +245,10 @@ final class HostConfigTest {
     @Test
     void aLimitThatTheMachineCannotSetIsDiscardedAndThatIsSaid(@TempDir Path root) throws Exception {
         Files.createDirectories(root.resolve("cpu"));
-        assertThat(Controllers.in(root)).isEqualTo(new Controllers(false, false, false, true, false, false, false));
+        assertThat(Controllers.in(root)).isEqualTo(new Controllers(false, false, false, true, false, false, false, false));
         Files.writeString(root.resolve("cgroup.controllers"), "cpuset cpu io pids\n");
         Controllers pi = Controllers.in(root);
-        assertThat(pi).isEqualTo(new Controllers(false, false, false, true, true, true, true));
+        assertThat(pi).isEqualTo(new Controllers(false, false, false, true, true, true, true, true));
         assertThat(pi.warnings()).hasSize(2).allMatch(line -> line.startsWith("WARNING: No "));
         Resources asked = Resources.newBuilder()
                 .setMemory(64 << 20)
@@ -269,13 +272,13 @@ final class HostConfigTest {
                         .clearOomKillDisable()
                         .build());
         assertThat(discarded).hasSize(4).allMatch(line -> line.endsWith(" discarded."));
-        assertThat(new Controllers(false, false, false, false, false, false, false).possible(asked, discarded::add))
+        assertThat(new Controllers(false, false, false, false, false, false, false, false).possible(asked, discarded::add))
                 .isEqualTo(Resources.getDefaultInstance());
         assertThat(discarded).hasSize(13);
-        assertThat(new Controllers(true, true, true, true, true, true, true).possible(asked, discarded::add))
+        assertThat(new Controllers(true, true, true, true, true, true, true, true).possible(asked, discarded::add))
                 .isEqualTo(asked);
         assertThat(discarded).hasSize(13);
-        assertThat(new Controllers(true, false, true, true, true, true, true).possible(asked, discarded::add))
+        assertThat(new Controllers(true, false, true, true, true, true, true, true).possible(asked, discarded::add))
                 .isEqualTo(asked.toBuilder().setMemorySwap(-1).build());
         assertThat(discarded.getLast()).endsWith("Memory limited without swap.");
 
@@ -283,10 +286,92 @@ final class HostConfigTest {
         Path group = Files.createDirectories(root.resolve("system.slice"));
         Files.createFile(group.resolve("memory.max"));
         Files.createFile(group.resolve("io.max"));
-        assertThat(Controllers.in(root)).isEqualTo(new Controllers(true, false, false, true, true, true, false));
+        assertThat(Controllers.in(root)).isEqualTo(new Controllers(true, false, false, true, true, true, true, false));
         Files.createFile(group.resolve("memory.swap.max"));
         Files.createFile(group.resolve("io.weight"));
-        assertThat(Controllers.in(root)).isEqualTo(new Controllers(true, true, false, true, true, true, true));
+        assertThat(Controllers.in(root)).isEqualTo(new Controllers(true, true, false, true, true, true, true, true));
+    }
+
+    @Test
+    void aContainerStartsWithoutTheLimitsThatItsHostHasLost() throws Exception {
+        Resources limits = Resources.newBuilder()
+                .setMemory(64 << 20)
+                .setPidsLimit(77)
+                .setNanoCpus(330_000_000)
+                .build();
+        String script = "cd /sys/fs/cgroup; cat memory.max memory/memory.limit_in_bytes pids.max pids/pids.max"
+                + " cpu/cpu.cfs_quota_us 2>/dev/null; grep -o '^[0-9]*' cpu.max 2>/dev/null; echo started";
+        String id = engine.containers()
+                .create("", TestEngine.asked(host().setResources(limits).build(), "sh", "-c", script), "")
+                .id();
+        Host full = engine.host;
+        try {
+            engine.host = new Host(
+                    full.unifiedCgroups(),
+                    full.mixedCgroups(),
+                    new Controllers(false, false, false, false, false, false, false, false),
+                    full.capabilities());
+            assertThat(runAfterRestart(id)).contains("started").doesNotContain("67108864", "77", "33000");
+        } finally {
+            engine.host = full;
+        }
+        assertThat(runAfterRestart(id)).contains("67108864", "77", "33000");
+    }
+
+    private List<String> runAfterRestart(String id) throws Exception {
+        engine.startAgain();
+        Container container = engine.containers().require(id);
+        var exit = container.when("next-exit");
+        container.start();
+        exit.get();
+        return TestEngine.log(container);
+    }
+
+    /** With the host's Perl, as BusyBox cannot open such sockets. */
+    @Test
+    void cryptoAndHypervisorSocketsAreDenied() throws Exception {
+        Mount root = Mount.newBuilder()
+                .setType("bind")
+                .setSource("/")
+                .setTarget("/host")
+                .setReadOnly(true)
+                .setBindOptions(BindOptions.newBuilder().setNonRecursive(true))
+                .build();
+        // AF_INET, AF_ALG, AF_NFC, AF_VSOCK and AF_KCM; 1 is EPERM.
+        String script = "echo 'for (2, 38, 39, 40, 41) { print \"$_\\n\" if !socket(S, $_, 5, 0) && $! == 1 }'"
+                + " | busybox chroot /host /usr/bin/perl";
+        assertThat(run(host().addMounts(root), script)).containsExactly("38", "40");
+    }
+
+    @Test
+    void fileCapabilitiesSurviveNoNewPrivileges(@TempDir Path folder) throws Exception {
+        Path program = Files.copy(Path.of("/bin/busybox"), folder.resolve("grep"), StandardCopyOption.COPY_ATTRIBUTES);
+        assertThat(new ProcessBuilder("/sbin/setcap", "cap_net_raw+ep", program.toString())
+                        .start()
+                        .waitFor())
+                .isZero();
+        HostConfig host = host().addSecurityOpt("no-new-privileges")
+                .addBinds(program + ":/capable/grep")
+                .build();
+        Config.Builder user = Config.newBuilder().setUser("bee");
+        assertThat(engine.run(TestEngine.asked(
+                        host,
+                        user.clone()
+                                .addAllCmd(List.of("/capable/grep", "CapEff", "/proc/self/status"))
+                                .build())))
+                .containsExactly("CapEff:\t0000000000002000");
+        assertThat(engine.run(TestEngine.asked(
+                        host,
+                        user.addAllCmd(List.of("/bin/grep", "-E", "Cap(Prm|Eff)", "/proc/self/status"))
+                                .build())))
+                .containsExactly("CapPrm:\t0000000000000000", "CapEff:\t0000000000000000");
+    }
+
+    @Test
+    void theAppArmorProfilePinsItsAbiWhereTheHostHasIt(@TempDir Path folder) throws Exception {
+        assertThat(AppArmor.text(folder)).doesNotContain("abi ").contains("\ndeny network alg,\n");
+        Files.createFile(Files.createDirectory(folder.resolve("abi")).resolve("3.0"));
+        assertThat(AppArmor.text(folder)).startsWith("abi <abi/3.0>,\n");
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.runtime.Host;
 import io.skep.engine.runtime.Runtimes;
+import io.skep.engine.volume.DockerDataRoot;
 import io.skep.engine.volume.VolumeMounts;
 import io.skep.engine.volume.Volumes;
 import io.skep.image.ImageSource.Image;
@@ -38,6 +39,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -62,6 +64,9 @@ public final class TestEngine implements AutoCloseable {
     /** What the next life of the engine runs containers with. */
     Runtimes runtimes = new Runtimes(Map.of("runc", "runc", "crun", "crun"), "runc", Runtimes.PATIENCE);
 
+    /** The host as the next engine finds it. */
+    Host host = Host.probe();
+
     public Life life;
 
     /** An engine's life. */
@@ -79,7 +84,6 @@ public final class TestEngine implements AutoCloseable {
             ContainerFolder folder = new ContainerFolder(fixture.folder.resolve("containers"));
             networking = networkings == null ? new NoNetworks() : networkings.make(folder, executor, events::add);
             volumes = new Volumes(fixture.folder.resolve("volumes"), InstantSource.system(), events::add);
-            Host host = Host.probe();
             parts = new ContainerParts(
                     fixture.containerd,
                     new Layers(fixture.containerd, "overlayfs"),
@@ -88,13 +92,15 @@ public final class TestEngine implements AutoCloseable {
                     fixture.folder.resolve("pipes"),
                     networking,
                     new VolumeMounts(volumes, fixture.folder.resolve("mounts"), executor),
+                    new DockerDataRoot(fixture.folder.resolve("docker"), fixture.folder),
                     runtimes.on(host),
                     host,
                     "/skep-test",
                     InstantSource.system(),
                     executor,
                     timer,
-                    this::tell);
+                    this::tell,
+                    new AtomicBoolean());
             containers = new Containers(
                     parts,
                     (reference, platform) -> image,
@@ -277,7 +283,7 @@ public final class TestEngine implements AutoCloseable {
         return lines.stream().map(line -> line.text().toStringUtf8().strip()).toList();
     }
 
-    static void awaitLine(Container container, String wanted) throws Exception {
+    public static void awaitLine(Container container, String wanted) throws Exception {
         container.log().read(FOLLOW, lines -> !texts(lines).contains(wanted));
     }
 

@@ -89,6 +89,23 @@ final class VolumesTest {
     }
 
     @Test
+    void aBindOfDockersVolumesShowsOursUnlessDockerHasThem() throws Exception {
+        Path docker = engine.fixture.folder.resolve("docker/volumes");
+        Mount.Builder all =
+                Mount.newBuilder().setType("bind").setSource(docker.toString()).setTarget("/all");
+        run(binds("seen:/s").build(), "echo ours > /s/file");
+        assertThat(run(mount(all), "cat /all/seen/_data/file")).containsExactly("ours");
+        assertThat(run(binds(docker + "/seen/_data:/one:ro").build(), "cat /one/file"))
+                .containsExactly("ours");
+        assertThat(docker).doesNotExist();
+        assertThatThrownBy(() -> run(mount(all.clone().setSource(docker + "/../pipes")), "true"))
+                .hasMessageContaining("bind source path does not exist");
+
+        Files.createDirectories(docker.resolve("theirs"));
+        assertThat(run(mount(all), "ls /all")).containsExactly("theirs");
+    }
+
+    @Test
     void aNamedVolumeOutlivesItsContainers() throws Exception {
         assertThat(run(binds("store:/s").build(), "echo kept > /s/file; touch /s/other"))
                 .isEmpty();

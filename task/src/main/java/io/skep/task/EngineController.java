@@ -160,6 +160,9 @@ final class EngineController implements Controller {
         if (find() != null) {
             return;
         }
+        if (executor.containers().isShuttingDown()) {
+            throw TaskFailure.temporary("the host is shutting down");
+        }
         TaskContainer wanted = TaskContainer.of(task, executor.node());
         requireMountSources(wanted.create().getHostConfig(), cancellation);
         String failure = pull(wanted, cancellation);
@@ -229,6 +232,7 @@ final class EngineController implements Controller {
         }
         awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state));
         ContainerState started = found.record().getState();
+        failIfStoppedAtShutdown(started);
         // Were it called running for a moment, an update that starts first would stop the task before it.
         if (started.hasHealth() && !isRunning(started) && started.getExitCode() != 0) {
             throw TaskFailure.exited(started.getExitCode(), started.getError());
@@ -237,18 +241,35 @@ final class EngineController implements Controller {
             stop(found, "", grace());
             throw TaskFailure.exited(found.record().getState().getExitCode(), UNHEALTHY);
         }
-        if (isRunning(found.record().getState())) {
+        announce(found);
+    }
+
+    private void announce(Container found) throws IOException {
+        if (isRunning(found.record().getState()) && !executor.containers().isShuttingDown()) {
             executor.networks().announce(task, found);
+        }
+    }
+
+    /** Takes the task out of load balancing and DNS, and waits for the requests that it is serving. */
+    void withdraw() throws InterruptedException {
+        Container found = find();
+        if (found != null && isRunning(found.record().getState())) {
+            executor.networks().withdraw(task, found);
+        }
+    }
+
+    private static void failIfStoppedAtShutdown(ContainerState state) throws TaskFailure {
+        if (state.getStoppedAtShutdown() && !isRunning(state)) {
+            throw TaskFailure.hostShutdown();
         }
     }
 
     private void awaitNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         Container found = require();
-        if (isRunning(found.record().getState())) {
-            executor.networks().announce(task, found);
-        }
+        announce(found);
         awaitChange(found, cancellation, state -> !isRunning(state) || isUnhealthy(state));
         ContainerState state = found.record().getState();
+        failIfStoppedAtShutdown(state);
         if (isRunning(state)) {
             LOG.info("task {} is not healthy; it is stopped", taskId);
             stop(found, "", grace());
@@ -322,6 +343,7 @@ final class EngineController implements Controller {
         }
         executor.networks().release(task);
         executor.files().remove(taskId);
+        executor.removed(taskId);
     }
 
     /** Returns the container, which others may have removed since it was found last. */
@@ -344,7 +366,7 @@ final class EngineController implements Controller {
         return found;
     }
 
-    private Duration grace() {
+    Duration grace() {
         if (!task.getSpec().getContainer().hasStopGracePeriod()) {
             return GRACE_DEFAULT;
         }

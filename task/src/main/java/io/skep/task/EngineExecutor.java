@@ -27,7 +27,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -52,6 +55,9 @@ public final class EngineExecutor implements Executor, AutoCloseable {
 
     /** What is to be done when something happens to a container, by the id of the container. */
     private final Map<String, Runnable> watchers = new ConcurrentHashMap<>();
+
+    /** By task id, until the task is removed. */
+    private final Map<String, EngineController> controllers = new ConcurrentHashMap<>();
 
     /** Woken when anything happens to a container. */
     private final Set<Semaphore> starts = ConcurrentHashMap.newKeySet();
@@ -146,7 +152,41 @@ public final class EngineExecutor implements Executor, AutoCloseable {
 
     @Override
     public Controller controller(Task task) {
-        return task.getSpec().hasAttachment() ? places.controller(task) : new EngineController(this, task);
+        if (task.getSpec().hasAttachment()) {
+            return places.controller(task);
+        }
+        EngineController controller = new EngineController(this, task);
+        controllers.put(task.getId(), controller);
+        return controller;
+    }
+
+    void removed(String taskId) {
+        controllers.remove(taskId);
+    }
+
+    /**
+     * Stops every container of the engine, task or not, because the host shuts down. All tasks leave load balancing
+     * before the first gets its signal, as the requests that one is finishing may need another.
+     */
+    public void stopForShutdown() throws InterruptedException {
+        Containers all = containers();
+        all.beginShutdown();
+        List<Callable<@Nullable Void>> withdrawals = new ArrayList<>();
+        for (EngineController controller : controllers.values()) {
+            withdrawals.add(() -> {
+                controller.withdraw();
+                return null;
+            });
+        }
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            // Each has a time limit, and a task that could not be withdrawn is stopped all the same.
+            var _ = threads.invokeAll(withdrawals);
+        }
+        all.stopForShutdown(container -> {
+            EngineController controller =
+                    controllers.get(container.record().getConfig().getLabelsOrDefault(TaskContainer.LABEL_TASK, ""));
+            return controller == null ? container.stopTimeout() : controller.grace();
+        });
     }
 
     Containers containers() {
@@ -236,6 +276,7 @@ public final class EngineExecutor implements Executor, AutoCloseable {
                 files.remove(taskId);
             }
         }
+        controllers.clear();
         places.managers(null);
         peers.accept(ImagePeers.NONE);
         place.leave();

@@ -242,6 +242,35 @@ final class EngineExecutorTest {
     }
 
     @Test
+    void aTaskStoppedByAHostShutdownHasNeitherCompletedNorFailed() throws Exception {
+        String script = "trap 'echo flushed; exit 0' INT; echo up; while true; do sleep 0.05; done";
+        Task.Builder job = task("job", ContainerSpec.newBuilder().setStopSignal("SIGINT"), "sh", "-c", script);
+        job.getSpecBuilder().getContainerBuilder().getStopGracePeriodBuilder().setSeconds(60);
+        worker.assign(job, TaskState.COMPLETE);
+        until(TaskState.RUNNING);
+        TestEngine.awaitLine(engine.containers().require("web.3.job"), "up");
+        worker.assign(task("deaf", "sleep", "100000"), TaskState.RUNNING);
+        until(TaskState.RUNNING);
+
+        worker.executor.stopForShutdown();
+        assertThat(List.of(until(TaskState.SHUTDOWN).getLast(), until(TaskState.SHUTDOWN).getLast()))
+                .allMatch(status -> status.getMessage().equals("stopped because the host shut down"))
+                .extracting(status -> status.getContainer().getExitCode())
+                .containsExactlyInAnyOrder(0, 137);
+        assertThat(log("job")).containsExactly("up", "flushed");
+
+        // A replacement that lands on this node waits for the next boot.
+        worker.assign(task("late", "true"), TaskState.RUNNING);
+        until(TaskState.PREPARING);
+        worker.close();
+        assertThat(worker.executor.find("late")).isNull();
+        engine.startAgain();
+        worker = new Worker();
+        worker.assign(task("late", "true"), TaskState.RUNNING);
+        until(TaskState.COMPLETE);
+    }
+
+    @Test
     void theNextAgentLearnsWhatEndedMeanwhile() throws Exception {
         worker.assign(task("ended", "sh", "-c", "while [ ! -e /go ]; do sleep 0.05; done; exit 4"), TaskState.RUNNING);
         until(TaskState.RUNNING);

@@ -21,6 +21,7 @@ import java.util.function.Predicate;
  * @param swap whether swap counts for the memory of containers
  * @param memoryHabits whether containers can swap more or less than others and go on without memory, as only control
  *     groups of version 1 have it
+ * @param diskLimits whether the I/O rates of containers can be limited
  * @param diskWeights whether containers can have more or less of a disk than others
  */
 public record Controllers(
@@ -30,6 +31,7 @@ public record Controllers(
         boolean cpu,
         boolean cpuset,
         boolean pids,
+        boolean diskLimits,
         boolean diskWeights) {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
 
@@ -53,6 +55,7 @@ public record Controllers(
                     there.contains("cpu"),
                     there.contains("cpuset"),
                     there.contains("pids"),
+                    there.contains("io"),
                     there.contains("io") && groupsHave(root, "io.max", "io.weight", "io.bfq.weight"));
         } catch (IOException e) {
             Predicate<String> there = name -> Files.exists(root.resolve(name));
@@ -63,6 +66,7 @@ public record Controllers(
                     there.test("cpu"),
                     there.test("cpuset"),
                     there.test("pids"),
+                    there.test("blkio/blkio.throttle.read_bps_device"),
                     there.test("blkio/blkio.weight") || there.test("blkio/blkio.bfq.weight"));
         }
     }
@@ -105,8 +109,8 @@ public record Controllers(
      */
     public Resources possible(Resources asked, Consumer<String> discarded) {
         Resources.Builder possible = asked.toBuilder();
-        if (!memory && asked.getMemory() != 0) {
-            possible.clearMemory().clearMemorySwap();
+        if (!memory && (asked.getMemory() != 0 || asked.getMemorySwap() != 0 || asked.getKernelMemoryTcp() != 0)) {
+            possible.clearMemory().clearMemorySwap().clearKernelMemoryTcp();
             discarded.accept("Your kernel does not support memory limit capabilities or the cgroup is not mounted."
                     + " Limitation discarded.");
         }
@@ -142,6 +146,18 @@ public record Controllers(
             possible.clearBlkioWeightDevice();
             discarded.accept("Your kernel does not support Block I/O weight_device or the cgroup is not mounted."
                     + " Weight-device discarded.");
+        }
+        int throttles = asked.getBlkioDeviceReadBpsCount()
+                + asked.getBlkioDeviceWriteBpsCount()
+                + asked.getBlkioDeviceReadIopsCount()
+                + asked.getBlkioDeviceWriteIopsCount();
+        if (!diskLimits && throttles > 0) {
+            possible.clearBlkioDeviceReadBps()
+                    .clearBlkioDeviceWriteBps()
+                    .clearBlkioDeviceReadIops()
+                    .clearBlkioDeviceWriteIops();
+            discarded.accept("Your kernel does not support Block I/O limits or the cgroup is not mounted."
+                    + " Block I/O limits discarded.");
         }
         if (!cpu && (asked.getNanoCpus() != 0 || asked.getCpuPeriod() != 0 || asked.getCpuQuota() != 0)) {
             possible.clearNanoCpus().clearCpuPeriod().clearCpuQuota();

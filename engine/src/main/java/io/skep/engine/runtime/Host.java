@@ -1,5 +1,6 @@
 package io.skep.engine.runtime;
 
+import io.skep.common.EngineException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,10 +15,9 @@ import org.slf4j.LoggerFactory;
  * @param mixedCgroups whether version 2 has controllers beside those of version 1
  * @param controllers what containers can be limited in
  * @param capabilities bits of those that this engine has and can give to containers
- * @param init path of a program that can be the first of a container, or empty when there is none
  */
 public record Host(
-        boolean unifiedCgroups, boolean mixedCgroups, Controllers controllers, long capabilities, String init) {
+        boolean unifiedCgroups, boolean mixedCgroups, Controllers controllers, long capabilities) {
     private static final Logger LOG = LoggerFactory.getLogger(Host.class);
     private static final List<String> INITS = List.of("docker-init", "tini-static", "tini", "catatonit");
     private static final List<String> FOLDERS =
@@ -25,7 +25,7 @@ public record Host(
 
     public static Host probe() {
         boolean unified = Files.exists(Path.of("/sys/fs/cgroup/cgroup.controllers"));
-        return new Host(unified, !unified && hasMixedCgroups(), Controllers.ofMachine(), ownCapabilities(), findInit());
+        return new Host(unified, !unified && hasMixedCgroups(), Controllers.ofMachine(), ownCapabilities());
     }
 
     private static boolean hasMixedCgroups() {
@@ -52,7 +52,18 @@ public record Host(
         return -1;
     }
 
-    private static String findInit() {
+    /** Returns the path of the init for {@code --init}, or fails with what to install. */
+    public String requireInit() {
+        String init = init();
+        if (init.isEmpty()) {
+            throw EngineException.invalid(
+                    "Init is not supported on this machine: install docker-init, tini or catatonit");
+        }
+        return init;
+    }
+
+    /** Returns the path of the init for {@code --init}, or empty. One that is installed later needs no restart. */
+    public String init() {
         for (String name : INITS) {
             for (String folder : FOLDERS) {
                 Path program = Path.of(folder, name);

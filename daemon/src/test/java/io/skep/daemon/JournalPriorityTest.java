@@ -1,0 +1,25 @@
+package io.skep.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.tinylog.Level;
+
+class JournalPriorityTest {
+    @Test
+    void everyLineOfAStackTraceHasThePriority() {
+        assertThat(JournalPriority.prefixed(Level.ERROR, "failed\n\tat here\n")).isEqualTo("<3>failed\n<3>\tat here\n");
+    }
+
+    @Test
+    void aRedirectedStreamIsNotTheJournal(@TempDir Path folder) throws Exception {
+        Path journal = Files.createFile(folder.resolve("journal"));
+        String variable = Program.run("stat", "--format=%d:%i", journal.toString()).output().strip();
+        assertThat(JournalPriority.isJournal(variable, journal)).isTrue();
+        assertThat(JournalPriority.isJournal(variable, Files.createFile(folder.resolve("log")))).isFalse();
+        assertThat(JournalPriority.isJournal(null, journal)).isFalse();
+    }
+}

@@ -74,7 +74,8 @@ final class Doctor {
         if (tooOld.isPresent()) {
             return List.of(Finding.fail(KERNEL, tooOld.get(), KernelVersion.UPGRADE));
         }
-        List<Feature> required = Stream.concat(NEEDED.stream(), NFTABLES.stream()).toList();
+        List<Feature> required =
+                Stream.concat(NEEDED.stream(), NFTABLES.stream()).toList();
         List<Feature> missing = kernel.missing(required);
         if (!missing.isEmpty() && kernel.isReplaced()) {
             return List.of(Finding.fail(

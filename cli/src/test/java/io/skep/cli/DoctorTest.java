@@ -46,7 +46,9 @@ class DoctorTest {
             assertThat(finding.level()).isEqualTo(Level.FAIL);
             assertThat(finding.what()).isEqualTo("6.12.0-rpi has no vxlan, nft_numgen");
         });
-        write("lib/modules/6.12.0-rpi/modules.builtin", "kernel/drivers/net/vxlan/vxlan.ko\nkernel/net/netfilter/nft_numgen.ko\n");
+        write(
+                "lib/modules/6.12.0-rpi/modules.builtin",
+                "kernel/drivers/net/vxlan/vxlan.ko\nkernel/net/netfilter/nft_numgen.ko\n");
         assertThat(doctor().kernel()).extracting(Finding::level).containsExactly(Level.OK, Level.WARN);
         write("boot/config-6.12.0-rpi", "CONFIG_INET_ESP=y\n");
         assertThat(doctor().kernel()).extracting(Finding::level).containsExactly(Level.OK, Level.OK);

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A replacement starts when the restart delay since its creation is over, and when all tasks of the slot that are to
  * go have stopped, for which it waits a minute at most. The delay is there for tasks that fail again and again. So
- * there is none when the predecessor's node is drained, when the predecessor was lost or shut down with its node, and when it was of
- * another version of the service: an update is no restart.
+ * there is none when the predecessor's node is drained, when the predecessor was lost or shut down with its node, and
+ * when it was of another version of the service: an update is no restart.
  */
 final class RestartSupervisor implements Loop {
     static final Duration DELAY_DEFAULT = Duration.ofSeconds(5);

@@ -96,7 +96,9 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
                     process.destroyForcibly();
                     throw new IOException("timed out");
                 }
-                return new String(state.readAllBytes(), StandardCharsets.UTF_8).strip().equals("stopping");
+                return new String(state.readAllBytes(), StandardCharsets.UTF_8)
+                        .strip()
+                        .equals("stopping");
             }
         } catch (IOException e) {
             LOG.warn("failed to ask systemd whether the host is shutting down; containers keep running", e);

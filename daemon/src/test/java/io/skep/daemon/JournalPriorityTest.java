@@ -17,9 +17,12 @@ class JournalPriorityTest {
     @Test
     void aRedirectedStreamIsNotTheJournal(@TempDir Path folder) throws Exception {
         Path journal = Files.createFile(folder.resolve("journal"));
-        String variable = Program.run("stat", "--format=%d:%i", journal.toString()).output().strip();
+        String variable = Program.run("stat", "--format=%d:%i", journal.toString())
+                .output()
+                .strip();
         assertThat(JournalPriority.isJournal(variable, journal)).isTrue();
-        assertThat(JournalPriority.isJournal(variable, Files.createFile(folder.resolve("log")))).isFalse();
+        assertThat(JournalPriority.isJournal(variable, Files.createFile(folder.resolve("log"))))
+                .isFalse();
         assertThat(JournalPriority.isJournal(null, journal)).isFalse();
     }
 }

@@ -404,7 +404,7 @@ public final class Container implements ImageOrigin {
                             mounts.stream().noneMatch(each -> each.destination().equals(file.destination())))
                     .toList()
                     .forEach(mounts::add);
-            List<Mount> rootfs = parts.layers().mounts(id());
+            List<Mount> rootfs = parts.layers().verifiedMounts(id());
             Surroundings surroundings = surroundings(record.getConfig().getUser(), network.namespace(), mounts, rootfs);
             AppArmor.OF_HOST.require(SecurityOptions.of(record.getHostConfig()).apparmor());
             updateSpecification(surroundings);
@@ -578,7 +578,10 @@ public final class Container implements ImageOrigin {
         List<String> discarded = new ArrayList<>();
         Resources supported = parts.host().controllers().possible(host.getResources(), discarded::add);
         if (!supported.equals(host.getResources())) {
-            LOG.warn("container {} starts without some of its limits: {}", record.getName(), String.join(" ", discarded));
+            LOG.warn(
+                    "container {} starts without some of its limits: {}",
+                    record.getName(),
+                    String.join(" ", discarded));
         }
         return host.toBuilder().setResources(supported).build();
     }
@@ -1355,7 +1358,7 @@ public final class Container implements ImageOrigin {
             try {
                 if (!isRunning()) {
                     try (MountedRoot mounted =
-                            parts.mounts().open(record, parts.layers().mounts(id()), readOnly, withVolumes)) {
+                            parts.mounts().open(record, parts.layers().verifiedMounts(id()), readOnly, withVolumes)) {
                         return work.with(mounted.root());
                     }
                 }

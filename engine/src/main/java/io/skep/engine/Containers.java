@@ -291,7 +291,8 @@ public final class Containers {
             ContainerRecord toMount = record.clone()
                     .setHostConfig(parts.dockerDataRoot().redirect(record.getHostConfig()))
                     .build();
-            record.addAllMounts(parts.mounts().create(toMount, each -> require(each).record()));
+            record.addAllMounts(
+                    parts.mounts().create(toMount, each -> require(each).record()));
             Files.createDirectories(parts.folder().of(id));
             ContainerRecord complete = record.build();
             log = logs.open(complete);

@@ -87,10 +87,11 @@ final class ContainerEndsTest {
                         .build(),
                 Config.newBuilder()
                         .setStopSignal("SIGUSR1")
-                        .addAllCmd(List.of(
-                                "sh",
-                                "-c",
-                                "trap 'sleep 0.2; echo flushed; exit 0' USR1; echo up; while true; do sleep 0.05; done"))
+                        .addAllCmd(
+                                List.of(
+                                        "sh",
+                                        "-c",
+                                        "trap 'sleep 0.2; echo flushed; exit 0' USR1; echo up; while true; do sleep 0.05; done"))
                         .build());
         Container container = engine.containers().create("", asked, "");
         container.start();

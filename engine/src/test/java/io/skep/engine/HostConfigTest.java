@@ -245,7 +245,8 @@ final class HostConfigTest {
     @Test
     void aLimitThatTheMachineCannotSetIsDiscardedAndThatIsSaid(@TempDir Path root) throws Exception {
         Files.createDirectories(root.resolve("cpu"));
-        assertThat(Controllers.in(root)).isEqualTo(new Controllers(false, false, false, true, false, false, false, false));
+        assertThat(Controllers.in(root))
+                .isEqualTo(new Controllers(false, false, false, true, false, false, false, false));
         Files.writeString(root.resolve("cgroup.controllers"), "cpuset cpu io pids\n");
         Controllers pi = Controllers.in(root);
         assertThat(pi).isEqualTo(new Controllers(false, false, false, true, true, true, true, true));
@@ -272,7 +273,8 @@ final class HostConfigTest {
                         .clearOomKillDisable()
                         .build());
         assertThat(discarded).hasSize(4).allMatch(line -> line.endsWith(" discarded."));
-        assertThat(new Controllers(false, false, false, false, false, false, false, false).possible(asked, discarded::add))
+        assertThat(new Controllers(false, false, false, false, false, false, false, false)
+                        .possible(asked, discarded::add))
                 .isEqualTo(Resources.getDefaultInstance());
         assertThat(discarded).hasSize(13);
         assertThat(new Controllers(true, true, true, true, true, true, true, true).possible(asked, discarded::add))

@@ -253,7 +253,9 @@ final class EngineExecutorTest {
         until(TaskState.RUNNING);
 
         worker.executor.stopForShutdown();
-        assertThat(List.of(until(TaskState.SHUTDOWN).getLast(), until(TaskState.SHUTDOWN).getLast()))
+        assertThat(List.of(
+                        until(TaskState.SHUTDOWN).getLast(),
+                        until(TaskState.SHUTDOWN).getLast()))
                 .allMatch(status -> status.getMessage().equals("stopped because the host shut down"))
                 .extracting(status -> status.getContainer().getExitCode())
                 .containsExactlyInAnyOrder(0, 137);

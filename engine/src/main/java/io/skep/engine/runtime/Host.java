@@ -16,8 +16,7 @@ import org.slf4j.LoggerFactory;
  * @param controllers what containers can be limited in
  * @param capabilities bits of those that this engine has and can give to containers
  */
-public record Host(
-        boolean unifiedCgroups, boolean mixedCgroups, Controllers controllers, long capabilities) {
+public record Host(boolean unifiedCgroups, boolean mixedCgroups, Controllers controllers, long capabilities) {
     private static final Logger LOG = LoggerFactory.getLogger(Host.class);
     private static final List<String> INITS = List.of("docker-init", "tini-static", "tini", "catatonit");
     private static final List<String> FOLDERS =

@@ -15,6 +15,7 @@ import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.MountRequests.Wanted;
+import io.skep.linux.DiskSync;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -163,6 +164,8 @@ public final class VolumeMounts implements MountSource {
             TreeArchive.extract(root, "", in, true);
             in.transferTo(OutputStream.nullOutputStream());
             written.get();
+            // A volume is filled only once, so files that a power cut emptied would stay empty.
+            DiskSync.fileSystem(to);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("the engine is stopping", e);

@@ -121,6 +121,11 @@ public final class Agent implements AutoCloseable {
         }
     }
 
+    /** Sends the description of the node to its manager now if it has changed. */
+    public void refreshDescription() {
+        core.refreshDescription();
+    }
+
     /** Tells that a manager serves again, in case this node waits for one to renew an expired certificate. */
     public void managerAnswers() {
         renewal.managerAnswers();

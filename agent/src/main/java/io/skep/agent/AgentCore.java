@@ -92,11 +92,11 @@ public final class AgentCore {
         });
     }
 
-    /** Renews the session when the description of the node is not what the manager was told. */
+    /** Sends the description of the node to the manager if it has changed. */
     public void refreshDescription() {
         give(() -> {
-            if (session != null && !session.described.equals(description.get())) {
-                session.inner.end();
+            if (session != null) {
+                session.refresh();
             }
         });
     }
@@ -209,8 +209,9 @@ public final class AgentCore {
         private final Peer manager;
         private final boolean toPreferred;
         private final ManagerTransport.Connection connection;
-        private final NodeDescription described;
         private final Session inner;
+        private NodeDescription described;
+        private boolean mayDescribe;
 
         OneSession(
                 Peer manager, boolean toPreferred, ManagerTransport.Connection connection, NodeDescription described) {
@@ -222,11 +223,39 @@ public final class AgentCore {
                     connection.channel(), runner, assignments, statuses, ports.serial(), ports.ticker(), this);
         }
 
+        void refresh() {
+            NodeDescription current = description.get();
+            if (!withoutHostState(current).equals(withoutHostState(described))) {
+                inner.end();
+            } else if (mayDescribe && !current.equals(described)) {
+                // Conditions come and go, and a new session would end the log streams and execs of this one.
+                mayDescribe = false;
+                inner.describe(current);
+            }
+        }
+
+        private static NodeDescription withoutHostState(NodeDescription description) {
+            return description.toBuilder().clearConditions().clearRoutes().build();
+        }
+
+        @Override
+        public void described(NodeDescription sent, Status status) {
+            mayDescribe = true;
+            if (status.isOk()) {
+                described = sent;
+                refresh();
+            } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+                inner.end();
+            }
+        }
+
         @Override
         public void registered(String id) {
             sessionId = id;
             backoff.reset();
             listener.registered();
+            mayDescribe = true;
+            refreshDescription();
         }
 
         @Override

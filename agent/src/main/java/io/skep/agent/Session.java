@@ -19,6 +19,7 @@ import io.skep.wire.NodeDescription;
 import io.skep.wire.SessionMessage;
 import io.skep.wire.SessionRequest;
 import io.skep.wire.SubscriptionMessage;
+import io.skep.wire.UpdateDescriptionResponse;
 import io.skep.wire.UpdateTaskStatusRequest;
 import io.skep.wire.UpdateTaskStatusResponse;
 import io.skep.wire.WaitingCall;
@@ -63,6 +64,9 @@ final class Session {
         /** The manager has a call for this node. */
         void called(String callId);
 
+        /** The manager has answered {@link #describe}. */
+        void described(NodeDescription description, Status status);
+
         /** The session is over; told once, as the last. */
         void ended(End end);
     }
@@ -86,6 +90,8 @@ final class Session {
     private record Called(WaitingCall call) implements Input {}
 
     private record HeartbeatAnswer(HeartbeatResponse response) implements Input {}
+
+    private record Described(NodeDescription description, Status status) implements Input {}
 
     private record StatusesTaken() implements Input {}
 
@@ -160,6 +166,24 @@ final class Session {
                 opened);
     }
 
+    /** Sends a new description. Unlike other calls, a failure does not end the session. */
+    void describe(NodeDescription description) {
+        dispatcher
+                .withDeadline(callDeadline())
+                .updateDescription(
+                        SessionRequest.newBuilder()
+                                .setDescription(description)
+                                .setSessionId(sessionId)
+                                .build(),
+                        new Answer<UpdateDescriptionResponse>(
+                                "a description", _ -> new Described(description, Status.OK)) {
+                            @Override
+                            public void onError(Throwable t) {
+                                arrive(new Described(description, Status.fromThrowable(t)));
+                            }
+                        });
+    }
+
     /** Statuses are to be reported; those that are noted until this step has its turn go in one call. */
     void statusesWait() {
         if (!statusesWaitUnderway) {
@@ -229,6 +253,7 @@ final class Session {
                 listener.called(called.call().getId());
                 next(calls);
             }
+            case Described answer -> listener.described(answer.description(), answer.status());
             case HeartbeatDue due -> beat();
             case HeartbeatAnswer answer -> {
                 com.google.protobuf.Duration period = answer.response().getPeriod();
@@ -426,7 +451,7 @@ final class Session {
     }
 
     /** The answer to one call. */
-    private final class Answer<R> implements StreamObserver<R> {
+    private class Answer<R> implements StreamObserver<R> {
         private final String what;
         private final Function<R, Input> toInput;
 

@@ -1,9 +1,12 @@
 package io.skep.api;
 
+import io.skep.common.NodeConditions;
+import io.skep.control.access.Rights;
 import io.skep.manager.ClusterAccess;
 import io.skep.wire.Access;
 import io.skep.wire.ApiCaller;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** This node as one caller of the API has it: its cluster is a {@link CallerCluster}. */
@@ -38,6 +41,12 @@ final class CallerNode implements SwarmNode {
     @Override
     public @Nullable ClusterAccess awaitCluster(Duration patience) throws InterruptedException {
         return seen(node.awaitCluster(patience));
+    }
+
+    /** Conditions name services and networks, so only administrators get those of this node. */
+    @Override
+    public List<NodeConditions.Active> conditions() {
+        return Rights.of(node.access(), caller).isAdministrator() ? node.conditions() : List.of();
     }
 
     @Override

@@ -64,6 +64,7 @@ final class RouteRules {
                 "GET /containers/{id}/logs",
                 "GET /containers/{id}/stats",
                 "POST /containers/{id}/wait",
+                "GET /skep/conditions",
                 "GET /skep/why/{name...}");
         put(
                 Need.OPERATE,

@@ -70,6 +70,7 @@ final class Routes {
         Router router = new Router();
         Gate gate = new Gate(node);
         new SystemEndpoints(engine, node, events, engineGate).addTo(router);
+        new ConditionEndpoints(node).addTo(router);
         new SwarmEndpoints(gate, node).addTo(router);
         new NodeEndpoints(gate).addTo(router);
         new ServiceEndpoints(gate).addTo(router);

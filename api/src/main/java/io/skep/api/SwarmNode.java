@@ -1,5 +1,6 @@
 package io.skep.api;
 
+import io.skep.common.NodeConditions;
 import io.skep.manager.ClusterAccess;
 import io.skep.wire.Access;
 import io.skep.wire.ClusterSpec;
@@ -87,6 +88,11 @@ public interface SwarmNode {
     }
 
     Status status();
+
+    /** Returns the current conditions of this node. */
+    default List<NodeConditions.Active> conditions() {
+        return List.of();
+    }
 
     /** Returns the rules for callers of the API as this node last heard them; none when there never were any. */
     Access access();

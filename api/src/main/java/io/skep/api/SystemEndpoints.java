@@ -189,6 +189,7 @@ final class SystemEndpoints {
         });
         out.text("DefaultRuntime", described == null ? "" : described.defaultRuntime());
         List<String> warnings = new ArrayList<>(engine.warnings().get());
+        warnings.addAll(new ConditionEndpoints(node).warnings());
         if (described != null) {
             warnings.addAll(described.warnings());
         }

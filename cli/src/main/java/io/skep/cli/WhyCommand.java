@@ -69,8 +69,8 @@ final class WhyCommand implements Callable<Integer> {
             }
             for (Map<?, ?> hint : objects(finding, "Hints")) {
                 out.println("  > " + text(hint, "Text"));
-                if (hint.get("Command") != null) {
-                    out.println("      " + text(hint, "Command"));
+                if (hint.get("Command") instanceof String commands) {
+                    commands.lines().forEach(command -> out.println("      " + printable(command)));
                 }
             }
         }

@@ -9,7 +9,7 @@ import java.util.Locale;
  *     empty
  * @param message what is wrong and why. It must not change while the problem stays the same, because each change is
  *     written to the Raft log
- * @param fix what the operator can do; commands go on lines of their own
+ * @param fix one line of advice for the operator, then one command per line
  */
 public record NodeCondition(Type type, String subject, String message, String fix) {
     /** The kinds of problem. Their ids are part of the API. */
@@ -30,6 +30,13 @@ public record NodeCondition(Type type, String subject, String message, String fi
 
     /** The message and the fix as one text. */
     public String text() {
-        return fix.isEmpty() ? message : message + "; fix: " + fix;
+        return text(message, fix);
+    }
+
+    /** A message and its fix on one line. */
+    public static String text(String message, String fix) {
+        return fix.isEmpty()
+                ? message
+                : message + "; fix: " + fix.strip().replaceFirst(":?\n", ": ").replace("\n", "; ");
     }
 }

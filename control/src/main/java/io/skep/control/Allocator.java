@@ -257,7 +257,7 @@ final class Allocator implements Loop {
             return;
         }
         try {
-            transaction.put(Kind.NETWORK, networks.allocate(network, cluster));
+            transaction.put(Kind.NETWORK, networks.allocate(network, cluster, HostSubnets.of(transaction.state())));
         } catch (AllocationException e) {
             networkFailures.put(id, e.text());
             return;

@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 /** The part of the leader that carries out commands: it checks them, and writes what they ask for. */
 final class CommandHandler {
     private final NodeLiveness liveness;
+    private final Supplier<List<Member>> members;
     private final ServiceCommands services;
     private final NodeCommands nodes;
     private final ClusterCommands cluster;
@@ -24,6 +25,7 @@ final class CommandHandler {
 
     CommandHandler(IdSource ids, NodeLiveness liveness, Supplier<List<Member>> members) {
         this.liveness = liveness;
+        this.members = members;
         services = new ServiceCommands(ids);
         nodes = new NodeCommands(liveness, members);
         networks = new NetworkCommands(ids);
@@ -40,6 +42,13 @@ final class CommandHandler {
      */
     CommandResult handle(Transaction transaction, Instant now, Command command) {
         Permissions.require(transaction.state(), command);
+        int level = FeatureGate.admit(transaction.state(), members, command);
+        CommandResult result = dispatch(transaction, now, command);
+        FeatureGate.record(transaction, level);
+        return result;
+    }
+
+    private CommandResult dispatch(Transaction transaction, Instant now, Command command) {
         return switch (command.getKindCase()) {
             case CREATE_SERVICE -> services.create(transaction, now, command.getCreateService());
             case UPDATE_SERVICE -> services.update(transaction, now, command.getUpdateService());

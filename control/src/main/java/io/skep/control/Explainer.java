@@ -4,6 +4,7 @@ import io.skep.control.Explanation.Hint;
 import io.skep.control.Findings.Said;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
@@ -16,6 +17,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,12 +93,47 @@ public final class Explainer {
         if (TaskStates.isGlobal(service)) {
             addNodesWithout(service, newest, findings);
         }
+        int conditions = addConditions(service, newest, findings);
         return new Explanation(
                 "service",
                 service.getId(),
                 Words.nameOf(service),
-                summary(service, running, done, newest.size()),
+                summary(service, running, done, newest.size()) + conditionCount(conditions),
                 findings.list());
+    }
+
+    /** Adds the node conditions that may keep a service from working, and returns their number. */
+    private int addConditions(Service service, List<Task> tasks, Findings findings) {
+        Set<String> nodeIds = tasks.stream().map(Task::getNodeId).collect(Collectors.toSet());
+        // Any node may be the one that a pending task waits for.
+        boolean pending = nodeIds.contains("");
+        int count = 0;
+        for (Node node : seen.nodes().values()) {
+            boolean hasTask = pending || nodeIds.contains(node.getId());
+            count += addConditions(node, ClusterConditions.affecting(seen, node, service, hasTask), findings);
+        }
+        return count;
+    }
+
+    private static int addConditions(Node node, List<NodeConditionReport> conditions, Findings findings) {
+        boolean current = node.getStatus().getState() == NodeStatus.State.READY;
+        for (NodeConditionReport condition : conditions) {
+            List<String> fix = condition.getFix().lines().toList();
+            List<Hint> hints = new ArrayList<>();
+            if (!fix.isEmpty()) {
+                hints.add(new Hint(fix.getFirst(), String.join("\n", fix.subList(1, fix.size()))));
+            }
+            findings.add(
+                    "node " + Words.of(node),
+                    new Said((current ? "" : "last reported: ") + condition.getMessage(), List.of(), hints));
+        }
+        return conditions.size();
+    }
+
+    private static String conditionCount(int count) {
+        return count == 0
+                ? ""
+                : "; " + count + (count == 1 ? " node condition needs" : " node conditions need") + " attention";
     }
 
     /** Returns the newest task of each slot that is to be there. */
@@ -216,6 +254,9 @@ public final class Explainer {
                 findings.add(name, story.present(service, next));
             }
         }
+        if (service != null && !TaskStates.isTerminal(task)) {
+            summary += conditionCount(addConditions(service, List.of(task), findings));
+        }
         return new Explanation("task", task.getId(), name, summary, findings.list());
     }
 
@@ -225,6 +266,7 @@ public final class Explainer {
         String name = Words.of(node);
         boolean ready = node.getStatus().getState() == NodeStatus.State.READY;
         boolean available = ready && node.getSpec().getAvailability() == Availability.ACTIVE;
+        int conditions = addConditions(node, ClusterConditions.of(seen, node), findings);
         int running = 0;
         for (Task task : seen.tasksOfNode(node.getId())) {
             running += story.runs(task) ? 1 : 0;
@@ -251,7 +293,7 @@ public final class Explainer {
                                     "see there whether its engine runs and reaches a manager (port 2377)",
                                     "docker info")));
         }
-        return new Explanation("node", node.getId(), name, summary, findings.list());
+        return new Explanation("node", node.getId(), name, summary + conditionCount(conditions), findings.list());
     }
 
     /** Says which services cannot have a task on the node, and which could. */

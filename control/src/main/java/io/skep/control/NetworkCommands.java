@@ -172,7 +172,7 @@ final class NetworkCommands {
         return Network.newBuilder().setId(ids.nextId()).setSpec(spec).build();
     }
 
-    private static boolean uses(Service service, Network network, ClusterState state) {
+    static boolean uses(Service service, Network network, ClusterState state) {
         return (network.getSpec().getIngress()
                         && Lookups.hasMeshPorts(service.getSpec().getEndpoint()))
                 || Lookups.networksOf(service.getSpec()).stream()

@@ -41,6 +41,10 @@ final class NetworkSpace {
 
     private static final String DEFAULT_IPAM_DRIVER = "default";
     private static final String DEFAULT_POOL = "10.0.0.0/8";
+
+    /** For hosts with a route to all of the default pool. Bridge networks begin after it. */
+    private static final String SPARE_POOL = "172.16.0.0/16";
+
     private static final int DEFAULT_SUBNET_PREFIX = 24;
     private static final long VNI_FIRST = 4096;
     private static final long VNI_LAST = (1 << 24) - 1;
@@ -94,10 +98,11 @@ final class NetworkSpace {
      * Gives a network its driver, and if it spans nodes its subnets and VXLAN numbers.
      *
      * @param cluster whose address pools subnets are taken from
+     * @param hosts the subnets that the nodes have routes to, which automatic subnets avoid
      * @return the network as it is to be stored
      * @throws AllocationException when they are used up or taken
      */
-    Network allocate(Network network, Cluster cluster) throws AllocationException {
+    Network allocate(Network network, Cluster cluster, List<Subnet> hosts) throws AllocationException {
         String driver = network.getSpec().getDriverConfig().getName();
         if (!isOverlay(driver)) {
             return network.toBuilder()
@@ -105,7 +110,7 @@ final class NetworkSpace {
                     .setIpam(IPAMOptions.newBuilder().setDriver(Driver.getDefaultInstance()))
                     .build();
         }
-        List<IPAMConfig> configs = allocateSubnets(network, cluster);
+        List<IPAMConfig> configs = allocateSubnets(network, cluster, hosts);
         long ipv4Subnets = configs.stream()
                 .filter(config -> Subnet.parse(config.getSubnet()).isIpv4())
                 .count();
@@ -229,14 +234,15 @@ final class NetworkSpace {
         return null;
     }
 
-    private List<IPAMConfig> allocateSubnets(Network network, Cluster cluster) throws AllocationException {
+    private List<IPAMConfig> allocateSubnets(Network network, Cluster cluster, List<Subnet> hosts)
+            throws AllocationException {
         List<IPAMConfig> configs = new ArrayList<>();
         List<Subnet> own = new ArrayList<>();
         boolean ipv4 = false;
         for (IPAMConfig wanted : network.getSpec().getIpam().getConfigsList()) {
             Subnet subnet;
             if (wanted.getSubnet().isEmpty()) {
-                subnet = freeSubnet(cluster, own);
+                subnet = freeSubnet(cluster, own, hosts);
             } else {
                 try {
                     subnet = Subnet.parse(wanted.getSubnet());
@@ -250,7 +256,7 @@ final class NetworkSpace {
             configs.add(resolved(wanted, subnet));
         }
         if (!ipv4) {
-            configs.add(0, resolved(IPAMConfig.getDefaultInstance(), freeSubnet(cluster, own)));
+            configs.add(0, resolved(IPAMConfig.getDefaultInstance(), freeSubnet(cluster, own, hosts)));
         }
         return configs;
     }
@@ -281,13 +287,32 @@ final class NetworkSpace {
         }
     }
 
-    private Subnet freeSubnet(Cluster cluster, List<Subnet> own) throws AllocationException {
+    private Subnet freeSubnet(Cluster cluster, List<Subnet> own, List<Subnet> hosts) throws AllocationException {
         List<Subnet> taken = new ArrayList<>(own);
         pools.values().forEach(list -> list.forEach(pool -> taken.add(pool.subnet())));
         int prefix = cluster.getSubnetSize() == 0 ? DEFAULT_SUBNET_PREFIX : cluster.getSubnetSize();
         List<String> defaults =
                 cluster.getDefaultAddressPoolCount() == 0 ? List.of(DEFAULT_POOL) : cluster.getDefaultAddressPoolList();
-        for (String text : defaults) {
+        List<Subnet> avoided = new ArrayList<>(taken);
+        avoided.addAll(hosts);
+        Subnet free = firstFree(defaults, prefix, avoided);
+        if (free == null && defaults.equals(List.of(DEFAULT_POOL)) && !hosts.isEmpty()) {
+            free = firstFree(List.of(SPARE_POOL), prefix, avoided);
+        }
+        if (free == null) {
+            // The nodes report the collision.
+            free = firstFree(defaults, prefix, taken);
+        }
+        if (free != null) {
+            return free;
+        }
+        throw new AllocationException("all subnets of the default address pools "
+                + String.join(", ", defaults)
+                + " are in use: give the network a subnet of its own, or remove networks");
+    }
+
+    private static @Nullable Subnet firstFree(List<String> pools, int prefix, List<Subnet> taken) {
+        for (String text : pools) {
             Subnet pool = Subnet.parse(text);
             Subnet candidate = new Subnet(pool.first(), Math.max(prefix, pool.prefix()), pool.bits());
             while (pool.contains(candidate)) {
@@ -298,9 +323,7 @@ final class NetworkSpace {
                 candidate = blockAtOrAfter(after, candidate);
             }
         }
-        throw new AllocationException("all subnets of the default address pools "
-                + String.join(", ", defaults)
-                + " are in use: give the network a subnet of its own, or remove networks");
+        return null;
     }
 
     private static @Nullable BigInteger endOfOverlap(Subnet candidate, List<Subnet> taken) {

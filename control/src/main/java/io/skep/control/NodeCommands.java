@@ -87,6 +87,11 @@ final class NodeCommands {
                     "node " + node.getId() + " cannot be promoted: it runs " + engineName(node)
                             + ", and only Skep nodes can be managers of this swarm");
         }
+        CommandException outdated =
+                promoted ? FeatureGate.rejectManager(state, Words.of(node), SkepNodes.featureLevel(node)) : null;
+        if (outdated != null) {
+            throw outdated;
+        }
         if (demoted) {
             requireQuorumWithout(state, node);
         }

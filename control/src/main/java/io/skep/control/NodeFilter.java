@@ -7,6 +7,7 @@ enum NodeFilter {
     PLUGIN("missing plugin on"),
     CONSTRAINT("scheduling constraints not satisfied on"),
     PLATFORM("unsupported platform on"),
+    FEATURE("engine version too old on"),
     HOST_PORT("host-mode port already in use on"),
     MAX_REPLICAS("max replicas per node limit exceed"),
     VOLUMES("cannot fulfill requested CSI volume mounts on");

@@ -91,6 +91,7 @@ record NodeFilters(
             case CONSTRAINT -> Constraints.match(requirement.constraints(), node);
             case PLATFORM ->
                 Platforms.match(requirement.platforms(), node.getDescription().getPlatform());
+            case FEATURE -> requirement.missingFeature(node) == null;
             case HOST_PORT -> load.hasPortsFree(hostPorts);
             case MAX_REPLICAS -> maxReplicas == 0 || ofService < maxReplicas;
             case VOLUMES -> !clusterVolumes;

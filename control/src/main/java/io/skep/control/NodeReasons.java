@@ -82,6 +82,10 @@ final class NodeReasons {
             case PLUGIN -> plugin(node, filters.requirement());
             case CONSTRAINT -> unmet(node, filters.requirement().constraints());
             case PLATFORM -> "is " + platform(node.getDescription().getPlatform());
+            case FEATURE -> {
+                TaskFeature missing = filters.requirement().missingFeature(node);
+                yield missing == null ? "" : "is too old: " + missing.requirement();
+            }
             case HOST_PORT -> taken(node, filters.hostPorts());
             case MAX_REPLICAS ->
                 "has " + ofService + (ofService == 1 ? " task" : " tasks") + " of it, and no more are allowed per node";
@@ -205,6 +209,7 @@ final class NodeReasons {
                                                 .map(NodeReasons::platform)
                                                 .toList()),
                         ""));
+            case FEATURE -> List.of(new Hint("upgrade a node, or remove the option from the service", ""));
             case HOST_PORT -> List.of(new Hint("publish another port, or none of the host's own (mode=ingress)", ""));
             case MAX_REPLICAS ->
                 List.of(new Hint(

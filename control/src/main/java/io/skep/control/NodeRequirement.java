@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param generics the kinds of generic resources, of which a node must own some
  * @param reserves whether CPU or memory is reserved
  * @param levels the labels over which tasks are to be spread, outermost first
+ * @param features the parts of the spec that older nodes would ignore
  */
 record NodeRequirement(
         List<Constraint> constraints,
@@ -30,7 +31,8 @@ record NodeRequirement(
         @Nullable Plugin logPlugin,
         List<String> generics,
         boolean reserves,
-        List<String> levels) {
+        List<String> levels,
+        List<TaskFeature> features) {
     /** A plugin of an engine. */
     record Plugin(String type, String name) {}
 
@@ -45,7 +47,8 @@ record NodeRequirement(
                 logDriver.isEmpty() || logDriver.equals("none") ? null : new Plugin("Log", logDriver),
                 generics(reserved),
                 reserved.getNanoCpus() > 0 || reserved.getMemoryBytes() > 0,
-                levels(placement));
+                levels(placement),
+                TaskFeature.usedBy(task.getSpec()));
     }
 
     private static List<Plugin> plugins(Task task) {
@@ -102,8 +105,20 @@ record NodeRequirement(
                 && load.isAvailable()
                 && ownsGenerics(node)
                 && missingPlugin(node) == null
+                && missingFeature(node) == null
                 && Constraints.match(constraints, node)
                 && Platforms.match(platforms, node.getDescription().getPlatform());
+    }
+
+    /** Returns a feature that the node is too old for, or null. */
+    @Nullable
+    TaskFeature missingFeature(Node node) {
+        for (TaskFeature feature : features) {
+            if (!feature.isSupportedBy(node)) {
+                return feature;
+            }
+        }
+        return null;
     }
 
     private boolean ownsGenerics(Node node) {

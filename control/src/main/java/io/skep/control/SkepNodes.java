@@ -1,6 +1,8 @@
 package io.skep.control;
 
+import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
+import io.skep.wire.NodeDescription;
 
 /** Tells nodes of Skep from Docker Engines: only these become managers, and answer what managers ask of a node. */
 public final class SkepNodes {
@@ -12,5 +14,19 @@ public final class SkepNodes {
     /** Returns whether a node runs Skep. */
     public static boolean isSkep(Node node) {
         return node.getDescription().getEngine().containsLabels(LABEL);
+    }
+
+    /** Returns the feature level of a Skep node. One that reports none has that of its release. */
+    public static int featureLevel(Node node) {
+        NodeDescription description = node.getDescription();
+        if (description.getFeatureLevel() != 0) {
+            return description.getFeatureLevel();
+        }
+        // The first release had no overlay driver and did not report its addresses.
+        boolean first = isSkep(node)
+                && description.getAddressesCount() == 0
+                && description.getEngine().getPluginsList().stream()
+                        .noneMatch(plugin -> plugin.getName().equals("overlay"));
+        return first ? FeatureLevel.FIRST : FeatureLevel.ACCESS_AND_REGISTRY;
     }
 }

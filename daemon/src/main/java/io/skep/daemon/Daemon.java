@@ -13,6 +13,7 @@ import io.skep.daemon.config.Configuration.LogLevel;
 import io.skep.daemon.config.Configuration.TlsMode;
 import io.skep.daemon.config.ConfigurationException;
 import io.skep.daemon.config.LoadedConfiguration;
+import io.skep.daemon.node.FeatureLevelFile;
 import io.skep.daemon.node.LanNames;
 import io.skep.daemon.node.NodeRunner;
 import io.skep.daemon.node.NodeSettings;
@@ -29,7 +30,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Executors;
@@ -115,6 +115,12 @@ final class Daemon {
         conditions.listen(Daemon::logConditions);
 
         DataFolder dataFolder = keep("data-root", DataFolder.open(configuration.dataRoot()));
+        try {
+            new FeatureLevelFile(configuration.dataRoot()).requireSupported();
+        } catch (IOException e) {
+            throw new StartException("cannot use data-root " + configuration.dataRoot() + ": " + e.getMessage(), e);
+        }
+        repeat(DiskWatch.PERIOD, new DiskWatch(configuration.dataRoot(), conditions)::check);
         DataFolder.create(configuration.execRoot(), "rwx--x--x", "exec-root");
         keep("pidfile", PidFile.write(configuration.pidFile()));
 
@@ -254,11 +260,7 @@ final class Daemon {
 
     private List<String> warnings() {
         ServerCertificates current = certificates;
-        List<String> warnings = new ArrayList<>(current == null ? List.of() : current.expiryWarnings(Instant.now()));
-        conditions
-                .all()
-                .forEach(active -> warnings.add("WARNING: " + active.condition().text()));
-        return warnings;
+        return current == null ? List.of() : current.expiryWarnings(Instant.now());
     }
 
     private static void logConditions(List<NodeCondition> raised, List<NodeCondition> cleared) {

@@ -17,6 +17,7 @@ import io.skep.wire.RegisterNode;
 import io.skep.wire.SessionMessage;
 import io.skep.wire.SessionRequest;
 import io.skep.wire.Task;
+import io.skep.wire.UpdateDescriptionResponse;
 import io.skep.wire.UpdateTaskStatusRequest;
 import io.skep.wire.UpdateTaskStatusRequest.TaskStatusUpdate;
 import io.skep.wire.UpdateTaskStatusResponse;
@@ -62,15 +63,7 @@ final class DispatcherService extends DispatcherGrpc.DispatcherImplBase {
         NodeSession.MessageStream stream =
                 new NodeSession.MessageStream((ServerCallStreamObserver<SessionMessage>) response);
         Caller caller = Caller.current();
-        Command register = Command.newBuilder()
-                .setRequestId(ids.nextId())
-                .setRegisterNode(RegisterNode.newBuilder()
-                        .setNodeId(caller.nodeId())
-                        .setDescription(request.getDescription())
-                        .setAddress(caller.address())
-                        .setManagerId(managerId)
-                        .setWithoutExecutor(SkepNodes.withoutExecutor()))
-                .build();
+        Command register = registration(caller, request);
         try {
             dispatcher.admit(caller.nodeId(), request.getSessionId());
         } catch (StatusRuntimeException e) {
@@ -87,6 +80,32 @@ final class DispatcherService extends DispatcherGrpc.DispatcherImplBase {
                         response.onError(Replies.status(failure));
                     }
                 });
+    }
+
+    @Override
+    public void updateDescription(SessionRequest request, StreamObserver<UpdateDescriptionResponse> response) {
+        Caller caller = Caller.current();
+        try {
+            var _ = dispatcher.require(caller.nodeId(), request.getSessionId());
+            Replies.send(
+                    router.execute(registration(caller, request)),
+                    response,
+                    executed -> UpdateDescriptionResponse.getDefaultInstance());
+        } catch (StatusRuntimeException e) {
+            response.onError(e);
+        }
+    }
+
+    private Command registration(Caller caller, SessionRequest request) {
+        return Command.newBuilder()
+                .setRequestId(ids.nextId())
+                .setRegisterNode(RegisterNode.newBuilder()
+                        .setNodeId(caller.nodeId())
+                        .setDescription(request.getDescription())
+                        .setAddress(caller.address())
+                        .setManagerId(managerId)
+                        .setWithoutExecutor(SkepNodes.withoutExecutor()))
+                .build();
     }
 
     private CompletableFuture<Void> requireNode(String nodeId) {

@@ -7,6 +7,7 @@ import io.grpc.Deadline;
 import io.skep.control.CommandException;
 import io.skep.control.CommandException.Code;
 import io.skep.control.ControlLoop;
+import io.skep.control.FeatureGate;
 import io.skep.control.IdSource;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
@@ -16,6 +17,7 @@ import io.skep.store.Consensus.Member;
 import io.skep.store.Consensus.NotLeaderException;
 import io.skep.store.Consensus.RefusedException;
 import io.skep.store.Event;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Store;
 import io.skep.store.Transaction;
@@ -244,6 +246,11 @@ final class LeaderRuntime implements AutoCloseable {
             if (change.getAddress().isEmpty()) {
                 return CompletableFuture.failedFuture(new CommandException(
                         Code.INVALID_ARGUMENT, "manager " + nodeId + " gave no address to reach it at"));
+            }
+            CommandException outdated = FeatureGate.rejectManager(
+                    store.state(), nodeId, Math.max(change.getFeatureLevel(), FeatureLevel.ACCESS_AND_REGISTRY));
+            if (outdated != null) {
+                return CompletableFuture.failedFuture(outdated);
             }
             // It may be demoted while it joins: when its role changes, it is no member yet.
             changed = !isToBeManager(nodeId)

@@ -9,6 +9,7 @@ import io.netty.channel.EventLoopGroup;
 import io.skep.certs.CredentialException;
 import io.skep.certs.NodeIdentity;
 import io.skep.control.CommandException;
+import io.skep.control.FeatureGate;
 import io.skep.control.IdSource;
 import io.skep.manager.ManagerSettings.Start;
 import io.skep.raft.RaftLimits;
@@ -251,7 +252,17 @@ public final class Manager implements ClusterAccess, AutoCloseable {
 
     @Override
     public CommandResult execute(Command command) {
+        // The leader checks too, unless it is of a release without feature levels.
+        try {
+            requireSupported(local(), command);
+        } catch (CommandException _) {
+            requireSupported(read(), command);
+        }
         return await(plane.execute(command)).result();
+    }
+
+    private void requireSupported(ClusterState state, Command command) {
+        FeatureGate.require(state, members(), member -> member.nodeId().equals(consensus.selfId()), command);
     }
 
     private static <T> T await(CompletableFuture<T> answer) {

@@ -6,6 +6,7 @@ import io.skep.manager.ManagerSettings.Start;
 import io.skep.store.Consensus.Leadership;
 import io.skep.store.Consensus.LeadershipListener;
 import io.skep.store.Consensus.Member;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.ChangeManager;
 import io.skep.wire.Command;
 import io.skep.wire.LeaderGrpc;
@@ -87,6 +88,7 @@ final class Participation implements LeadershipListener, AutoCloseable {
                 .setRequestId(ports.ids().nextId())
                 .setChangeManager(ChangeManager.newBuilder()
                         .setNodeId(ports.consensus().selfId())
+                        .setFeatureLevel(FeatureLevel.CURRENT)
                         .setAddress(address))
                 .build();
     }

@@ -35,8 +35,9 @@ final class SnapshotCodec {
         for (Kind<?> kind : Kind.ALL) {
             objects += kind == Kind.TASK ? 0 : state.table(kind).size();
         }
+        int level = FeatureLevel.inUse(state);
         SnapshotHeader.newBuilder()
-                .setFormat(FORMAT)
+                .setFormat(level < FeatureLevel.REPORTED ? FORMAT : level)
                 .setVersion(state.version())
                 .setObjects(objects)
                 .build()
@@ -80,7 +81,10 @@ final class SnapshotCodec {
         if (header == null) {
             throw new EOFException("the snapshot is empty");
         }
-        if (header.getFormat() != FORMAT) {
+        if (header.getFormat() > FeatureLevel.CURRENT) {
+            throw new IOException(FeatureLevel.tooNew(header.getFormat()));
+        }
+        if (header.getFormat() != FORMAT && header.getFormat() < FeatureLevel.REPORTED) {
             throw new IOException("the snapshot has format " + header.getFormat() + ", this version reads " + FORMAT);
         }
         ClusterState state = ClusterState.empty();
@@ -106,7 +110,7 @@ final class SnapshotCodec {
             case SECRET -> with(state, Kind.SECRET, change.getSecret(), object);
             case CONFIG -> with(state, Kind.CONFIG, change.getConfig(), object);
             case REGISTRY_IMAGE -> with(state, Kind.REGISTRY_IMAGE, change.getRegistryImage(), object);
-            case REMOVAL -> throw new IOException("the snapshot holds a change in place of an object");
+            case REMOVAL, FEATURE_LEVEL -> throw new IOException("the snapshot holds a change in place of an object");
             case KIND_NOT_SET -> {
                 if (object.hasTasks()) {
                     yield addTasks(state, object.getTasks(), metas);

@@ -2,6 +2,7 @@ package io.skep.store;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
+import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.LogChange;
 import io.skep.wire.LogTransaction;
@@ -173,6 +174,13 @@ public final class Transaction {
         Outcome outcome = outcome();
         LogTransaction.Builder log = LogTransaction.newBuilder().addAllOutcomes(outcomes);
         for (Event<?> event : outcome.others) {
+            Event<Cluster> cluster = event.as(Kind.CLUSTER);
+            if (cluster != null) {
+                int level = FeatureLevel.recorded(cluster.after());
+                if (level >= FeatureLevel.REPORTED && level > FeatureLevel.recorded(cluster.before())) {
+                    log.addChanges(LogChange.newBuilder().setFeatureLevel(level));
+                }
+            }
             log.addChanges(change(event));
         }
         if (!outcome.tasks.isEmpty()) {
@@ -252,6 +260,11 @@ public final class Transaction {
                     remove(
                             Kind.of(change.getRemoval().getKind()),
                             change.getRemoval().getId());
+                case FEATURE_LEVEL -> {
+                    if (change.getFeatureLevel() > FeatureLevel.CURRENT) {
+                        throw new IllegalStateException(FeatureLevel.tooNew(change.getFeatureLevel()));
+                    }
+                }
                 case KIND_NOT_SET ->
                     throw new IllegalStateException("the log holds a change that this version does not know");
             }

@@ -10,6 +10,7 @@ import io.skep.certs.NodeCredentials;
 import io.skep.certs.NodeIdentity;
 import io.skep.certs.RootCertificateAuthority;
 import io.skep.certs.UnlockKey;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.CAConfig;
 import io.skep.wire.Certificate;
 import io.skep.wire.Cluster;
@@ -19,6 +20,7 @@ import io.skep.wire.InitCluster;
 import io.skep.wire.IssuanceStatus;
 import io.skep.wire.JoinTokens;
 import io.skep.wire.Node;
+import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.RootCA;
@@ -84,6 +86,10 @@ record FirstManager(NodeCredentials credentials, @Nullable UnlockKey unlockKey, 
         Node node = Node.newBuilder()
                 .setId(identity.nodeId())
                 .setRole(NodeRole.MANAGER)
+                // The ingress network gets its subnet before this node's agent registers.
+                .setDescription(NodeDescription.newBuilder()
+                        .setFeatureLevel(FeatureLevel.CURRENT)
+                        .addAllRoutes(HostRoutes.read()))
                 .setVXLANUDPPort(request.dataPathPort())
                 .setSpec(NodeSpec.newBuilder()
                         .setDesiredRole(NodeRole.MANAGER)

@@ -14,6 +14,7 @@ import io.skep.certs.NodeCredentialStore;
 import io.skep.certs.NodeCredentialStore.Stored;
 import io.skep.certs.NodeCredentials;
 import io.skep.certs.UnlockKey;
+import io.skep.common.NodeConditions;
 import io.skep.control.CommandException;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
 import io.skep.daemon.node.SwarmFolder.Setup;
@@ -233,6 +234,11 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             rules.heard(cluster.getAccess());
         }
         return rules.newest();
+    }
+
+    @Override
+    public List<NodeConditions.Active> conditions() {
+        return settings.conditions().all();
     }
 
     @Override

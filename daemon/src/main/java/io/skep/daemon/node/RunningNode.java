@@ -22,6 +22,7 @@ import io.skep.api.RemoteRegistry;
 import io.skep.api.SwarmNode;
 import io.skep.certs.CredentialException;
 import io.skep.certs.UnlockKey;
+import io.skep.common.NodeCondition;
 import io.skep.control.CommandException;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
 import io.skep.daemon.node.SwarmFolder.Setup;
@@ -32,6 +33,7 @@ import io.skep.network.kernel.Subnet;
 import io.skep.raft.RaftStorageException;
 import io.skep.raft.RaftStorageException.Reason;
 import io.skep.store.Consensus.Member;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.EncryptionKey;
@@ -102,6 +104,7 @@ final class RunningNode implements AutoCloseable {
     private final List<Thread> helpers = new ArrayList<>();
     private final @Nullable FileTaskStore tasks;
     private volatile @Nullable Agent agent;
+    private volatile Runnable stopReporting = () -> {};
     private Setup setup;
     private List<Peer> savedManagers = List.of();
     private volatile @Nullable Manager manager;
@@ -199,7 +202,7 @@ final class RunningNode implements AutoCloseable {
 
     /** Starts the agent and follows changes from now on. */
     void run() {
-        agent = new Agent(
+        Agent started = new Agent(
                 settings.version(),
                 credentials,
                 known,
@@ -209,6 +212,8 @@ final class RunningNode implements AutoCloseable {
                 new FromAgent(),
                 settings.clock(),
                 random);
+        agent = started;
+        stopReporting = settings.conditions().listen((_, _) -> started.refreshDescription());
         credentials.watch(changed -> {
             signalManagerChanged();
             wakes.offer(true);
@@ -411,6 +416,8 @@ final class RunningNode implements AutoCloseable {
         if (agent != null) {
             agent.close();
         }
+        stopReporting.run();
+        settings.conditions().replace(NodeCondition.Type.SUBNET_COLLISION, List.of());
     }
 
     /** Ends everything; a manager that leads hands over first. */
@@ -566,17 +573,18 @@ final class RunningNode implements AutoCloseable {
         Map<String, String> labels = new HashMap<>(settings.labels().get());
         labels.put(HostDescription.LABEL_VERSION, settings.version());
         Executor executor = settings.executor();
-        return new HostDescription(
+        NodeDescription host = new HostDescription(
                         settings.version(),
                         labels,
                         settings.genericResources(),
                         executor == null ? List.of() : executor.drivers())
-                .get().toBuilder()
-                        .addAllAddresses(LanAddresses.around(advertise.host()).stream()
-                                .map(Subnet::text)
-                                .toList())
-                        .setAnswersNames(settings.lanNames() != null)
-                        .build();
+                .get();
+        return HostReport.addTo(host.toBuilder(), settings.conditions())
+                .addAllAddresses(LanAddresses.around(advertise.host()).stream()
+                        .map(Subnet::text)
+                        .toList())
+                .setAnswersNames(settings.lanNames() != null)
+                .build();
     }
 
     private void reconcileForEver() {
@@ -634,6 +642,7 @@ final class RunningNode implements AutoCloseable {
             if (now == null) {
                 becomeManager();
             } else {
+                new FeatureLevelFile(settings.dataRoot()).raiseTo(FeatureLevel.inUse(now.local()));
                 followUnlockKey(now);
             }
         } else if (now != null) {
@@ -733,6 +742,9 @@ final class RunningNode implements AutoCloseable {
         public void message(SessionMessage message) {
             if (settings.lanNames() != null) {
                 settings.lanNames().tell(message.getNames());
+            }
+            if (message.hasNode()) {
+                HostReport.checkSubnets(message.getNode(), settings.conditions());
             }
             registry.heard(message.getRegistry());
             saveManagers();

@@ -1,0 +1,36 @@
+package io.skep.control;
+
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The subnets that the hosts of nodes use, which overlay networks must not overlap. */
+final class HostSubnets {
+    private HostSubnets() {}
+
+    static List<Subnet> of(ClusterState state) {
+        return state.nodes().values().stream()
+                .flatMap(node -> of(node).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the routes that a node reports and its address, which is all that is known of a Docker Engine. */
+    static List<Subnet> of(Node node) {
+        List<String> texts = new ArrayList<>(node.getDescription().getRoutesList());
+        texts.add(node.getStatus().getAddr() + "/" + Subnet.IPV4_BITS);
+        List<Subnet> subnets = new ArrayList<>();
+        for (String text : texts) {
+            try {
+                Subnet subnet = Subnet.parse(text);
+                if (subnet.isIpv4()) {
+                    subnets.add(subnet);
+                }
+            } catch (IllegalArgumentException _) {
+                // A node that has not registered has no address yet.
+            }
+        }
+        return subnets;
+    }
+}

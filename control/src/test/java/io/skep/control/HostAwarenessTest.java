@@ -1,0 +1,149 @@
+package io.skep.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Int64Value;
+import io.skep.control.Explanation.Finding;
+import io.skep.control.Explanation.Hint;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.Command;
+import io.skep.wire.CreateNetworkRequest;
+import io.skep.wire.Network;
+import io.skep.wire.NetworkAttachmentConfig;
+import io.skep.wire.NetworkSpec;
+import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
+import io.skep.wire.PortConfig;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/** How the leader uses what nodes report about their hosts: routes, conditions and versions. */
+class HostAwarenessTest {
+    private static Node skep(String id, String... routes) {
+        Node.Builder node = TestKit.node(id);
+        node.getDescriptionBuilder()
+                .setHostname(id)
+                .setFeatureLevel(FeatureLevel.CURRENT)
+                .addAllRoutes(List.of(routes))
+                .getEngineBuilder()
+                .putLabels(SkepNodes.LABEL, "0.1.0");
+        return node.build();
+    }
+
+    private static Node docker(String id, String version, String address) {
+        Node.Builder node = TestKit.node(id);
+        node.getDescriptionBuilder().setHostname(id).getEngineBuilder().setEngineVersion(version);
+        node.getStatusBuilder().setAddr(address);
+        return node.build();
+    }
+
+    private static Network createNetwork(TestCluster cluster, String name, NetworkSpec.Builder spec) {
+        spec.getAnnotationsBuilder().setName(name);
+        assertThat(cluster.attempt(Command.newBuilder()
+                        .setCreateNetwork(CreateNetworkRequest.newBuilder().setSpec(spec))))
+                .isTrue();
+        return Objects.requireNonNull(cluster.state().networks().byName(name));
+    }
+
+    private static String automaticSubnet(Node... nodes) {
+        return createNetwork(new TestCluster(1, nodes), "net", NetworkSpec.newBuilder())
+                .getIpam()
+                .getConfigs(0)
+                .getSubnet();
+    }
+
+    private static Explanation why(TestCluster cluster, String service) {
+        return new Explainer(cluster.state(), cluster.state(), cluster.world.now())
+                .explain(cluster.service(service + "-id"));
+    }
+
+    @Test
+    void automaticSubnetsAvoidTheNetworksOfAllHosts() {
+        assertThat(automaticSubnet(skep("oak", "192.168.1.0/24"))).isEqualTo("10.0.0.0/24");
+        assertThat(automaticSubnet(
+                        skep("oak", "10.0.0.0/24"), skep("elm", "10.0.2.0/23"), docker("ash", "28.0.0", "10.0.1.7")))
+                .isEqualTo("10.0.4.0/24");
+        assertThat(automaticSubnet(skep("oak", "10.0.0.0/8"))).isEqualTo("172.16.0.0/24");
+        assertThat(automaticSubnet(skep("oak", "10.0.0.0/8", "172.16.0.0/12", "nonsense")))
+                .isEqualTo("10.0.0.0/24");
+    }
+
+    @Test
+    void dockerEnginesGetConditionsFromTheState() {
+        TestCluster cluster = new TestCluster(1, docker("ash", "29.1.3", "10.9.0.7"));
+        NetworkSpec.Builder spec = NetworkSpec.newBuilder();
+        spec.getIpamBuilder().addConfigsBuilder().setSubnet("10.9.0.0/24");
+        spec.getDriverConfigBuilder().setName("overlay").putOptions("encrypted", "");
+        Network network = createNetwork(cluster, "back", spec);
+        Service.Builder service = TestKit.service("web", 1);
+        service.getSpecBuilder()
+                .getTaskBuilder()
+                .addNetworks(NetworkAttachmentConfig.newBuilder().setTarget(network.getId()));
+        cluster.create(service);
+        cluster.work();
+
+        assertThat(why(cluster, "web").findings())
+                .extracting(Finding::text)
+                .containsExactly(
+                        "subnet 10.9.0.0/24 of network back overlaps the host's network 10.9.0.7/32, so its containers"
+                                + " cannot reach hosts there",
+                        "Docker Engine 29.1.3 cannot exchange traffic with other versions on encrypted network back,"
+                                + " because it computes other IPsec SPIs");
+    }
+
+    @Test
+    void aPortConflictIsShownOnlyForTheServiceWithThatPort() {
+        TestCluster cluster = new TestCluster(1, skep("oak"));
+        Service.Builder web = TestKit.service("web", 1);
+        web.getSpecBuilder()
+                .getEndpointBuilder()
+                .addPortsBuilder()
+                .setTargetPort(80)
+                .setPublishedPort(9100)
+                .setPublishMode(PortConfig.PublishMode.HOST);
+        cluster.create(web);
+        cluster.create(TestKit.service("db", 1));
+        cluster.work();
+        cluster.node(
+                "oak",
+                node -> node.getDescriptionBuilder()
+                        .addConditions(NodeConditionReport.newBuilder()
+                                .setType("port_conflict")
+                                .setSubject("9100/tcp")
+                                .setMessage("port 9100 is in use")
+                                .setFix("find the process\nss -ltnp")));
+
+        assertThat(why(cluster, "web").summary()).isEqualTo("its task runs; 1 node condition needs attention");
+        assertThat(why(cluster, "web").findings())
+                .containsExactly(new Finding(
+                        List.of("node oak"),
+                        0,
+                        "port 9100 is in use",
+                        List.of(),
+                        List.of(new Hint("find the process", "ss -ltnp"))));
+        assertThat(why(cluster, "db").findings()).isEmpty();
+    }
+
+    @Test
+    void swapLimitsKeepTasksOffEnginesThatIgnoreThem() {
+        TestCluster cluster = new TestCluster(1, docker("old", "28.5.2", ""));
+        Service.Builder service = TestKit.service("web", 2);
+        service.getSpecBuilder().getTaskBuilder().getResourcesBuilder().setSwapBytes(Int64Value.of(0));
+        cluster.create(service);
+        cluster.work();
+
+        assertThat(cluster.running("web-id")).isEmpty();
+        assertThat(why(cluster, "web").findings().getFirst().places().getFirst().reasons())
+                .containsExactly("is too old: --memory-swap and --memory-swappiness need Skep with feature level 2 or"
+                        + " Docker Engine 29");
+
+        cluster.node(
+                "old", node -> node.getDescriptionBuilder().getEngineBuilder().setEngineVersion("29.0.0"));
+        cluster.pass(Duration.ofSeconds(1));
+        assertThat(cluster.running("web-id")).extracting(Task::getNodeId).containsExactly("old", "old");
+    }
+}

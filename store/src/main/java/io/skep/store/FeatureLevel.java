@@ -1,0 +1,42 @@
+package io.skep.store;
+
+import io.skep.wire.Cluster;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The feature levels of Skep's releases. A level stands for the commands, object kinds and fields that a node
+ * understands; docs/upgrade.md lists them.
+ *
+ * <p>The cluster records the highest level that it has used. From {@link #REPORTED} on, raising it also writes a change
+ * of its own to the log and raises the snapshot format, because releases before that level ignore the record but stop
+ * at what they cannot read.
+ */
+public final class FeatureLevel {
+    public static final int FIRST = 1;
+
+    /** Access control, the cluster registry and CA rotation. */
+    public static final int ACCESS_AND_REGISTRY = 2;
+
+    /** The first level that nodes report. */
+    public static final int REPORTED = 3;
+
+    /** The level of this release. */
+    public static final int CURRENT = REPORTED;
+
+    private FeatureLevel() {}
+
+    /** Returns the highest level whose features the cluster has used. */
+    public static int inUse(ClusterState state) {
+        return Math.max(recorded(state.cluster()), state.registryImages().size() > 0 ? ACCESS_AND_REGISTRY : FIRST);
+    }
+
+    static int recorded(@Nullable Cluster cluster) {
+        return cluster == null ? 0 : cluster.getFeatureLevel();
+    }
+
+    /** Returns the error for data that a newer release wrote. */
+    public static String tooNew(int level) {
+        return "the cluster uses feature level " + level + ", but this version of Skep supports only level " + CURRENT
+                + "; install the newer version again";
+    }
+}

@@ -200,10 +200,12 @@ final class ConfigurationFile {
         if (foreign == null) {
             Stream<String> own = Arrays.stream(Key.values()).map(key -> key.key);
             Stream<String> docker = ForeignKey.ALL.stream().map(ForeignKey::key).flatMap(Stream::ofNullable);
+            String nearest = Nearest.to(name, Stream.concat(own, docker));
+            boolean similar = Nearest.distance(name.toLowerCase(Locale.ROOT), nearest) <= Math.max(2, name.length() / 2);
             throw mistake(
                     member.position(),
-                    "unknown key \"" + name + "\"; did you mean \"" + Nearest.to(name, Stream.concat(own, docker))
-                            + "\"?");
+                    "unknown key \"" + name + "\"; "
+                            + (similar ? "did you mean \"" + nearest + "\"?" : "remove it, or see skepd --help"));
         }
         if (!foreign.accepts(member.value())) {
             throw mistake(member.position(), "Skep does not support \"" + name + "\": " + foreign.hint());

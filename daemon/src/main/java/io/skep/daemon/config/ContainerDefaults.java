@@ -7,6 +7,8 @@ import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.LogConfig;
 import io.skep.engine.record.Ulimit;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -112,6 +114,10 @@ final class ContainerDefaults {
             return Files.readString(file);
         } catch (NoSuchFileException e) {
             throw new IllegalArgumentException("there is no such file, nor is it builtin or unconfined", e);
+        } catch (CharacterCodingException e) {
+            throw new IllegalArgumentException("the profile is not UTF-8 text", e);
+        } catch (AccessDeniedException e) {
+            throw new IllegalArgumentException("failed to read the profile: permission denied", e);
         } catch (IOException e) {
             throw new IllegalArgumentException("the profile cannot be read: " + e.getMessage(), e);
         }

@@ -33,6 +33,9 @@ record ForeignKey(@Nullable String key, List<String> flags, Pattern harmless, St
 
     private static final String CONTAINERS =
             "Skep's engine has no such default; set it for each container or service that needs it";
+    /** The one key for which 0 is a value: stop at once. */
+    static final String STOP_TIMEOUT = "default-stop-timeout";
+
     private static final String IMAGES = "Skep's engine has no such setting";
     private static final String CLUSTER_STORE = "Docker itself removed it; the swarm keeps its own state";
     private static final String RAFT_TICKS = "Skep chooses the times of its consensus itself; remove it";
@@ -74,6 +77,11 @@ record ForeignKey(@Nullable String key, List<String> flags, Pattern harmless, St
             new ForeignKey("containerd-plugins-namespace", List.of(), ANYTHING, NAMESPACES),
             both("cpu-rt-period", CONTAINERS),
             both("cpu-rt-runtime", CONTAINERS),
+            passed(
+                    STOP_TIMEOUT,
+                    STOP_TIMEOUT,
+                    "10",
+                    "the default is 10 seconds; use --stop-timeout for a container, --stop-grace-period for a service"),
             passed("init-path", "init-path", ".*", "docker-init, tini or catatonit is taken, whichever is installed"),
             both("selinux-enabled", "this engine sets no SELinux labels"),
             both("userns-remap", "containers run in the user namespace of the host"),
@@ -97,7 +105,7 @@ record ForeignKey(@Nullable String key, List<String> flags, Pattern harmless, St
                     "authorization-plugins",
                     "Skep loads no plugins; give client certificates only to those who may control the cluster"),
             both("oom-score-adjust", "set OOMScoreAdjust= in the systemd unit"),
-            new ForeignKey(null, List.of("--rootless"), NOTHING, "run skepd as a user with folders of its own instead"),
+            both("rootless", "run skepd as a user with folders of its own instead"),
             new ForeignKey(
                     "graph",
                     List.of("-g", "--graph"),
@@ -164,7 +172,8 @@ record ForeignKey(@Nullable String key, List<String> flags, Pattern harmless, St
 
     /** Whether a value changes nothing. */
     boolean accepts(String value) {
-        return NOT_SET.contains(value) || harmless.matcher(value).matches();
+        boolean notSet = NOT_SET.contains(value) && !(value.equals("0") && STOP_TIMEOUT.equals(key));
+        return notSet || harmless.matcher(value).matches();
     }
 
     /** Whether a value of the file changes nothing, which is so when each value in it changes nothing. */

@@ -35,6 +35,13 @@ enum Key {
             Type.BOOLEAN,
             "",
             "allow tcp:// beyond this machine without client certificates: whoever reaches it controls the cluster"),
+    MIN_API_VERSION(
+            "min-api-version",
+            "",
+            "--min-api-version",
+            Type.STRING,
+            "VERSION",
+            "oldest Engine API version that clients may use"),
     DATA_ROOT("data-root", "", "--data-root", Type.STRING, "FOLDER", "where the state lives"),
     EXEC_ROOT("exec-root", "", "--exec-root", Type.STRING, "FOLDER", "where files live that a reboot may remove"),
     PIDFILE("pidfile", "-p", "--pidfile", Type.STRING, "FILE", "where to write the process id"),

@@ -1,5 +1,6 @@
 package io.skep.daemon.config;
 
+import io.skep.api.ApiVersion;
 import io.skep.common.ByteSizes;
 import io.skep.daemon.config.Configuration.Endpoint;
 import io.skep.daemon.config.Configuration.LogFormat;
@@ -44,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Settings {
     static final String UNLIMITED = "unlimited";
+    private static final String INVALID_PATH = "the path has a character that file names cannot contain";
     private static final String RUNC = "runc";
     private static final String CRUN = "crun";
     private static final Source DEFAULT = new Source.Default();
@@ -147,6 +149,7 @@ final class Settings {
                 !(group.source() instanceof Source.Default),
                 tls,
                 insecure,
+                minApiVersion(),
                 path(Key.DATA_ROOT, surroundings.defaultDataRoot()),
                 path(Key.EXEC_ROOT, surroundings.defaultExecRoot()),
                 pidFile.isEmpty() ? Optional.empty() : Optional.of(absolute(Key.PIDFILE, pidFile)),
@@ -163,6 +166,19 @@ final class Settings {
                 metricsAddress(),
                 shutdownTimeout(),
                 engine());
+    }
+
+    private String minApiVersion() {
+        Setting setting = single(Key.MIN_API_VERSION, ApiVersion.OLDEST.toString(), DEFAULT);
+        return convert(Key.MIN_API_VERSION, setting, text -> {
+            if (!text.matches("1\\.[0-9]{2}")
+                    || ApiVersion.parse(text).compareTo(ApiVersion.OLDEST) < 0
+                    || ApiVersion.parse(text).compareTo(ApiVersion.NEWEST) > 0) {
+                throw new IllegalArgumentException(
+                        "expected an API version from " + ApiVersion.OLDEST + " to " + ApiVersion.NEWEST);
+            }
+            return text;
+        });
     }
 
     /** As with dockerd, to mention {@code tlsverify} at all, even as false, asks for TLS. */
@@ -280,8 +296,8 @@ final class Settings {
                         text -> text.contains("/")
                                 ? Subnet.parse(text).network()
                                 : new Subnet(
-                                        Subnet.address(text),
-                                        Subnet.address(text).getAddress().length * 8)));
+                                        ipAddress(text),
+                                        ipAddress(text).getAddress().length * 8)));
     }
 
     /** Reads the name of a domain, which people write with a dot at either end too. */
@@ -388,9 +404,9 @@ final class Settings {
                 parsed(Key.DEFAULT_ADDRESS_POOLS, Settings::pool),
                 defaultBridge(),
                 bool(Key.IP_FORWARD, "true", DEFAULT),
-                parsed(Key.HOST_GATEWAY_IPS, text -> Subnet.text(Subnet.address(text))),
+                parsed(Key.HOST_GATEWAY_IPS, text -> Subnet.text(ipAddress(text))),
                 networkOptions(),
-                parsed(Key.DNS, text -> Subnet.text(Subnet.address(text))),
+                parsed(Key.DNS, text -> Subnet.text(ipAddress(text))),
                 parsed(Key.DNS_SEARCH, Function.identity()),
                 parsed(Key.DNS_OPTS, Function.identity()));
     }
@@ -417,7 +433,7 @@ final class Settings {
                 four,
                 six ? Optional.of(more) : Optional.empty(),
                 convert(Key.MTU, mtu, text -> {
-                    int bytes = Integer.parseInt(text);
+                    int bytes = wholeNumber(text);
                     if (bytes != 0 && (bytes < MTU_MIN || bytes > MTU_MAX)) {
                         throw new IllegalArgumentException(
                                 "0 or a number from " + MTU_MIN + " to " + MTU_MAX + " is wanted");
@@ -439,7 +455,7 @@ final class Settings {
 
     private String address(Key key) {
         Setting address = single(key, "", DEFAULT);
-        return address.text().isEmpty() ? "" : convert(key, address, text -> Subnet.text(Subnet.address(text)));
+        return address.text().isEmpty() ? "" : convert(key, address, text -> Subnet.text(ipAddress(text)));
     }
 
     /** Reads the addresses of one family at the default bridge, which must fit into each other. */
@@ -478,7 +494,7 @@ final class Settings {
         }
         Setting gatewayText = single(gateway, "", DEFAULT);
         if (!gatewayText.text().isEmpty()) {
-            InetAddress address = convert(gateway, gatewayText, Subnet::address);
+            InetAddress address = convert(gateway, gatewayText, Settings::ipAddress);
             if (around.isEmpty() || !around.get().contains(address)) {
                 throw mistake(
                         gateway,
@@ -493,7 +509,7 @@ final class Settings {
         RegistrySettings normal = RegistrySettings.DEFAULT;
         return new RegistrySettings(
                 parsed(Key.REGISTRY_MIRRORS, text -> {
-                    URI uri = URI.create(text);
+                    URI uri = url(text);
                     if (!Set.of("http", "https").contains(String.valueOf(uri.getScheme())) || uri.getHost() == null) {
                         throw new IllegalArgumentException("an URL with http or https is wanted");
                     }
@@ -533,12 +549,39 @@ final class Settings {
     private int positive(Key key, int standard) {
         Setting number = single(key, Integer.toString(standard), DEFAULT);
         return convert(key, number, text -> {
-            int value = Integer.parseInt(text);
+            int value = wholeNumber(text);
             if (value < 0) {
                 throw new IllegalArgumentException("a number above 0 is wanted, or 0 for the usual one");
             }
             return value == 0 ? standard : value;
         });
+    }
+
+    private static int wholeNumber(String text) {
+        if (!text.matches("[-+]?[0-9]+")) {
+            throw new IllegalArgumentException("expected a whole number, without a decimal point, exponent or unit");
+        }
+        try {
+            return Integer.parseInt(text);
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException("the number is out of range", e);
+        }
+    }
+
+    private static InetAddress ipAddress(String text) {
+        try {
+            return Subnet.address(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("expected an IPv4 or IPv6 address, such as 192.168.1.1", e);
+        }
+    }
+
+    private static URI url(String text) {
+        try {
+            return URI.create(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("expected a URL, such as https://mirror.example:5000", e);
+        }
     }
 
     private Optional<Endpoint> metricsAddress() {
@@ -738,8 +781,7 @@ final class Settings {
         try {
             return Path.of(text).toAbsolutePath().normalize();
         } catch (InvalidPathException e) {
-            throw mistake(
-                    key, new Setting(text, rowsOf(key).getFirst().sources().getFirst()), e.getReason());
+            throw mistake(key, new Setting(text, rowsOf(key).getFirst().sources().getFirst()), INVALID_PATH);
         }
     }
 
@@ -752,7 +794,7 @@ final class Settings {
         try {
             return parser.apply(setting.text());
         } catch (InvalidPathException e) {
-            throw mistake(key, setting, e.getReason());
+            throw mistake(key, setting, INVALID_PATH);
         } catch (IllegalArgumentException e) {
             throw mistake(key, setting, String.valueOf(e.getMessage()));
         }

@@ -27,7 +27,9 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +48,7 @@ class ConfigurationTest {
               "tlscert": "/certs/server-cert.pem",
               "tlskey": "/certs/server-key.pem",
               "insecure-plain-tcp": true,
+              "min-api-version": "1.44",
               "data-root": "/srv/skep",
               "exec-root": "/run/other",
               "pidfile": "/run/other.pid",
@@ -124,6 +127,7 @@ class ConfigurationTest {
                     Path.of("/certs/server-cert.pem"),
                     Path.of("/certs/server-key.pem")),
             true,
+            "1.44",
             Path.of("/srv/skep"),
             Path.of("/run/other"),
             Optional.of(Path.of("/run/other.pid")),
@@ -222,6 +226,7 @@ class ConfigurationTest {
                                 Path.of("/root/.docker/cert.pem"),
                                 Path.of("/root/.docker/key.pem")),
                         false,
+                        "1.24",
                         Path.of("/var/lib/skep"),
                         Path.of("/run/skep"),
                         Optional.of(Path.of("/run/skepd.pid")),
@@ -280,6 +285,7 @@ class ConfigurationTest {
                 "wheel",
                 "--tls",
                 "--tlsverify",
+                "--min-api-version=1.44",
                 "--tlscacert=/certs/docker-ca.pem",
                 "--tlscert=/certs/server-cert.pem",
                 "--tlskey=/certs/server-key.pem",
@@ -570,6 +576,10 @@ class ConfigurationTest {
                 "{\"tlsverfy\": true}            | 1:2: unknown key \"tlsverfy\"; did you mean \"tlsverify\"?",
                 "{\"host\": []}                  | 1:2: unknown key \"host\"; did you mean \"hosts\"?",
                 "{\"storage-drivers\": \"x\"}    | 1:2: unknown key \"storage-drivers\"; did you mean \"storage-driver\"?",
+                "{\"quantum-flux-gate\": 1}     | 1:2: unknown key \"quantum-flux-gate\"; remove it, or see skepd --help",
+                "{\"mtu\": 1450.0}               | 1:9: mtu: \"1450.0\": expected a whole number, without a decimal point, exponent or unit",
+                "{\"min-api-version\": \"v1.44\"} | 1:21: min-api-version: \"v1.44\": expected an API version from 1.24 to 1.52",
+                "{\"min-api-version\": \"1.12\"} | 1:21: min-api-version: \"1.12\": expected an API version from 1.24 to 1.52",
                 "{\"hosts\": \"fd://\"}          | 1:11: \"hosts\" must be an array of strings, not a string",
                 "{\"hosts\": [1]}                | 1:12: each element of \"hosts\" must be a string, not a number",
                 "{\"tlsverify\": \"true\"}       | 1:15: \"tlsverify\" must be a boolean, not a string",
@@ -586,6 +596,39 @@ class ConfigurationTest {
             })
     void mistakesInTheFileAreToldWithTheirPlace(String json, String message) {
         assertThatThrownBy(() -> load(json)).hasMessage(file() + ":" + message);
+    }
+
+    @Test
+    void noValueOfAnyKeyShowsTheTextOfAJavaException() {
+        List<String> numbers = List.of("1450.0", "1e3", "-1", "99999999999", "9".repeat(30));
+        List<String> texts = List.of(
+                "x y", "1.5", "999.1.1.1", "10.0.0.0/99", "10.0.0.0/x", "a=b", "http://a b", "tcp://[", "::zz", "%zz",
+                "\\u0000", "/", "/bin/sh", "9".repeat(30), "udp://a:99999");
+        Pattern leaked = Pattern.compile("Exception|java\\.|For input string|Illegal|at index|literal|Input length|Nul |null");
+        for (Key key : Key.values()) {
+            Stream<String> quoted = texts.stream().map(text -> '"' + text + '"');
+            Stream<String> values = switch (key.type) {
+                case BOOLEAN, INTEGER -> numbers.stream();
+                case STRING -> quoted;
+                case STRINGS -> quoted.map("[%s]"::formatted);
+                case OPTIONS -> quoted.flatMap(text -> Stream.of("max-size", "max-file", "compress", "labels-regex", "max-buffer-size")
+                        .map(option -> "{\"%s\": %s}".formatted(option, text)));
+                case OPTIONS_BY_DRIVER -> quoted.map("{\"bridge\": {\"com.docker.network.driver.mtu\": %s}}"::formatted);
+                case ULIMITS -> numbers.stream().map("{\"nofile\": {\"Soft\": %s}}"::formatted);
+                case POOLS -> Stream.concat(
+                        numbers.stream().map("[{\"base\": \"10.0.0.0/8\", \"size\": %s}]"::formatted),
+                        quoted.map("[{\"base\": %s, \"size\": 24}]"::formatted));
+                case BUILDER -> quoted.map("{\"gc\": {\"defaultKeepStorage\": %s}}"::formatted);
+                case RUNTIMES -> quoted.map("{\"other\": {\"path\": %s}}"::formatted);
+            };
+            values.map(value -> "{\"" + key.key + "\": " + value + "}").forEach(json -> {
+                try {
+                    var _ = load(json);
+                } catch (ConfigurationException e) {
+                    assertThat(e.getMessage()).as(json).doesNotContainPattern(leaked);
+                }
+            });
+        }
     }
 
     /** What is said of one value does not follow from another wrong one. */
@@ -635,7 +678,7 @@ class ConfigurationTest {
                 "{\"default-ulimits\": {\"nofile\": {\"Soft\": 2, \"Hard\": 1}}} | 1:32: default-ulimits: \"nofile=2:1\": the soft limit is above the hard one",
                 "{\"default-shm-size\": \"big\"} | 1:22: default-shm-size: \"big\": \"big\" is no size: write a number with k, m or g",
                 "{\"default-ipc-mode\": \"host\"} | 1:22: default-ipc-mode: \"host\": private or shareable is wanted",
-                "{\"dns\": [\"here\"]} | 1:10: dns: \"here\": Invalid IP address literal: here",
+                "{\"dns\": [\"here\"]} | 1:10: dns: \"here\": expected an IPv4 or IPv6 address, such as 192.168.1.1",
                 "{\"audit-syslog\": \"/dev/log\"} | 1:18: audit-syslog: \"/dev/log\": an address is wanted, such as unixgram:///dev/log, udp://HOST:PORT or tcp://HOST:PORT",
                 "{\"lan-domain\": \"local\"} | 1:16: lan-domain: \"local\": machines ask no name server for names below local, but each other; take home or home.arpa",
                 "{\"lan-domain\": \"my home\"} | 1:16: lan-domain: \"my home\": the name of a domain is wanted, such as home or home.arpa",
@@ -701,6 +744,11 @@ class ConfigurationTest {
         for (ForeignKey foreign : ForeignKey.ALL) {
             if (foreign.key() != null) {
                 for (String unset : List.of("null", "\"\"", "[]", "{}", "false", "0")) {
+                    if (unset.equals("0") && foreign.key().equals(ForeignKey.STOP_TIMEOUT)) {
+                        assertThatThrownBy(() -> load("{\"default-stop-timeout\": 0}"))
+                                .hasMessageContaining("--stop-timeout");
+                        continue;
+                    }
                     assertThat(load("{\"" + foreign.key() + "\": " + unset + "}")
                                     .configuration())
                             .isEqualTo(load("{}").configuration());

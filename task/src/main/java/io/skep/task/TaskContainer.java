@@ -54,7 +54,6 @@ record TaskContainer(String name, CreateContainer create) {
     static final String LABEL = "com.docker.swarm.";
     static final String LABEL_TASK = LABEL + "task.id";
 
-    private static final long CPU_PERIOD_MICROS = 100_000;
     private static final long NANOS_PER_CPU = 1_000_000_000;
     private static final long NANOS_PER_SECOND = 1_000_000_000;
     private static final Set<String> PREDEFINED_NETWORKS = Set.of("bridge", "host", "none");
@@ -228,9 +227,9 @@ record TaskContainer(String name, CreateContainer create) {
             resources.setMemorySwappiness(wanted.getMemorySwappiness().getValue());
         }
         if (wanted.getLimits().getNanoCpus() > 0) {
-            resources
-                    .setCpuPeriod(CPU_PERIOD_MICROS)
-                    .setCpuQuota(wanted.getLimits().getNanoCpus() * CPU_PERIOD_MICROS / NANOS_PER_CPU);
+            // The engine rejects a limit above its CPUs, but one service runs on small and large nodes alike.
+            long allCpus = Runtime.getRuntime().availableProcessors() * NANOS_PER_CPU;
+            resources.setNanoCpus(Math.min(wanted.getLimits().getNanoCpus(), allCpus));
         }
         return resources.build();
     }

@@ -190,8 +190,13 @@ final class TaskContainerTest {
                                 .setValue(4)));
         var create = TaskContainer.of(task.build(), NODE).create();
         var resources = create.getHostConfig().getResources();
-        assertThat(resources.getCpuPeriod()).isEqualTo(100_000);
-        assertThat(resources.getCpuQuota()).isEqualTo(50_000);
+        assertThat(resources.getNanoCpus()).isEqualTo(500_000_000);
+        assertThat(resources.getCpuPeriod()).isZero();
+        assertThat(resources.getCpuQuota()).isZero();
+        Task.Builder large = task.clone();
+        large.getSpecBuilder().getResourcesBuilder().getLimitsBuilder().setNanoCpus(4096_000_000_000L);
+        assertThat(TaskContainer.of(large.build(), NODE).create().getHostConfig().getResources().getNanoCpus())
+                .isEqualTo(Runtime.getRuntime().availableProcessors() * 1_000_000_000L);
         assertThat(resources.getMemory()).isEqualTo(1 << 26);
         assertThat(resources.getMemorySwap()).isEqualTo((1 << 26) + (1 << 20));
         assertThat(create.getConfig().getEnvList())

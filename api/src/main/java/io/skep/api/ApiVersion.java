@@ -5,17 +5,25 @@ package io.skep.api;
  *
  * @param major 1 up to today
  * @param minor counts up with each change
+ * @param explicit whether the client named the version
  */
-record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
-    static final ApiVersion OLDEST = new ApiVersion(1, 24);
-    static final ApiVersion NEWEST = new ApiVersion(1, 51);
+public record ApiVersion(int major, int minor, boolean explicit) implements Comparable<ApiVersion> {
+    public static final ApiVersion OLDEST = new ApiVersion(1, 24);
+    public static final ApiVersion NEWEST = new ApiVersion(1, 52);
+
+    /** The version of a request that names none. */
+    static final ApiVersion UNVERSIONED = new ApiVersion(NEWEST.major, NEWEST.minor, false);
+
+    ApiVersion(int major, int minor) {
+        this(major, minor, true);
+    }
 
     /**
      * Reads digits and one dot.
      *
      * @throws NumberFormatException when the text is no version
      */
-    static ApiVersion parse(String text) {
+    public static ApiVersion parse(String text) {
         int dot = text.indexOf('.');
         if (dot < 0) {
             return new ApiVersion(Integer.parseUnsignedInt(text), 0);
@@ -26,6 +34,14 @@ record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
 
     boolean before(int otherMajor, int otherMinor) {
         return compareTo(new ApiVersion(otherMajor, otherMinor)) < 0;
+    }
+
+    /**
+     * Whether the fields that API 1.52 removed are still served. Requests without a version keep them, so that scripts
+     * survive an upgrade.
+     */
+    boolean hasLegacyFields() {
+        return !explicit || before(1, 52);
     }
 
     @Override

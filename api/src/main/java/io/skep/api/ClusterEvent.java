@@ -182,8 +182,8 @@ record ClusterEvent(
         return colon <= image.lastIndexOf('/') ? image : image.substring(0, colon);
     }
 
-    void write(JsonOut out) {
-        if (scope.equals(LOCAL) && (type.equals("container") || type.equals("image"))) {
+    void write(JsonOut out, ApiVersion version) {
+        if (version.hasLegacyFields() && scope.equals(LOCAL) && (type.equals("container") || type.equals("image"))) {
             out.text("status", action);
             out.text("id", id);
             String image = attributes.getOrDefault("image", "");

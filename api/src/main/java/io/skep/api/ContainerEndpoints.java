@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +91,19 @@ final class ContainerEndpoints {
         if (call.version().before(1, 40) && host.getIpcMode().isEmpty()) {
             host.setIpcMode("shareable");
         }
+        if (call.version().before(1, 48)
+                && host.getMountsList().stream()
+                        .anyMatch(mount -> mount.getType().equals("image"))) {
+            throw new ApiException(400, "Mount type \"Image\" needs API v1.48 or newer");
+        }
+        if (!call.version().hasLegacyFields()) {
+            if (!asked.getConfig().getMacAddress().isEmpty()) {
+                throw new ApiException(
+                        400,
+                        "container-wide MAC address no longer supported; use endpoint-specific MAC address instead");
+            }
+            host.getResourcesBuilder().clearKernelMemoryTcp();
+        }
         if (host.getResources().hasPidsLimit() && host.getResources().getPidsLimit() <= 0) {
             // No limit is what a container has that names none.
             host.getResourcesBuilder().clearPidsLimit();
@@ -104,10 +118,36 @@ final class ContainerEndpoints {
         if (host.getNetworkMode().equals("host") && (host.getPortBindingsCount() > 0 || host.getPublishAllPorts())) {
             warnings.add("Published ports are discarded when using host network mode");
         }
+        warnings.addAll(deprecations(host.build(), call.version()));
         return Reply.json(201, JsonOut.object(out -> {
             out.text("Id", made.id());
             out.texts("Warnings", warnings);
         }));
+    }
+
+    private static List<String> deprecations(HostConfig host, ApiVersion version) {
+        List<String> warnings = new ArrayList<>();
+        if (!version.before(1, 48)
+                && !host.getVolumeDriver().isEmpty()
+                && host.getMountsList().stream()
+                        .anyMatch(mount -> mount.getType().equals("volume")
+                                && mount.getVolumeOptions()
+                                        .getDriverConfig()
+                                        .getName()
+                                        .isEmpty())) {
+            warnings.add("WARNING: the container-wide volume-driver configuration is ignored for volumes specified via"
+                    + " 'mount'. Use '--mount type=volume,volume-driver=...' instead");
+        }
+        List<String> unbound = host.getPortBindingsMap().entrySet().stream()
+                .filter(port -> port.getValue().getBindingsCount() == 0)
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+        if (!version.hasLegacyFields() && !unbound.isEmpty()) {
+            warnings.add("Following container port(s) have an empty list of port-bindings: "
+                    + String.join(", ", unbound) + ". Such bindings will be discarded in a future version.");
+        }
+        return warnings;
     }
 
     private Reply inspect(Call call) {
@@ -119,7 +159,10 @@ final class ContainerEndpoints {
                 gate.execs().of(container),
                 container.layerFolders(),
                 call.flag("size") ? container.size() : null);
-        return Reply.json(JsonOut.object(out -> ContainerJson.inspect(out, container.record(), more)));
+        return Reply.json(JsonOut.object(out -> {
+            ContainerJson.inspect(out, container.record(), more, call.version());
+            new ImageManifests(gate.engine(), call.version()).write(out, container.record());
+        }));
     }
 
     private Reply start(Call call) {
@@ -186,6 +229,9 @@ final class ContainerEndpoints {
         changed.getDescriptorForType().getFields().stream()
                 .filter(field -> field.isRepeated())
                 .forEach(changed::clearField);
+        if (!call.version().hasLegacyFields()) {
+            changed.clearKernelMemoryTcp();
+        }
         container.update(
                 host.getResources().toBuilder().mergeFrom(changed.build()).build(), policy);
         List<String> warnings = gate.containers().discarded(asked.getResources());

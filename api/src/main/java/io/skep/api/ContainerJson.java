@@ -34,7 +34,8 @@ final class ContainerJson {
     // ---- in lists
 
     /** @param size what it takes on the disk, or null when nobody asked */
-    static void summary(JsonOut out, ContainerRecord record, Container.@Nullable Size size, Instant now) {
+    static void summary(
+            JsonOut out, ContainerRecord record, Container.@Nullable Size size, Instant now, ApiVersion version) {
         Config config = record.getConfig();
         out.text("Id", record.getId());
         out.texts("Names", List.of("/" + record.getName()));
@@ -55,6 +56,13 @@ final class ContainerJson {
         out.map("Labels", config.getLabelsMap());
         out.text("State", Container.word(record.getState().getStatus()));
         out.text("Status", status(record.getState(), now));
+        if (!version.before(1, 52)) {
+            HealthRecord health = record.getState().getHealth();
+            out.object("Health", part -> {
+                part.text("Status", health.getStatus().isEmpty() ? "none" : health.getStatus());
+                part.number("FailingStreak", health.getFailingStreak());
+            });
+        }
         out.object("HostConfig", host -> {
             host.text("NetworkMode", record.getHostConfig().getNetworkMode());
             host.mapOrOmit("Annotations", record.getHostConfig().getAnnotationsMap());
@@ -207,7 +215,7 @@ final class ContainerJson {
             Map<String, String> layerFolders,
             Container.@Nullable Size size) {}
 
-    static void inspect(JsonOut out, ContainerRecord record, More more) {
+    static void inspect(JsonOut out, ContainerRecord record, More more, ApiVersion version) {
         Config config = record.getConfig();
         List<String> words = new ArrayList<>(config.getEntrypointList());
         words.addAll(config.getCmdList());
@@ -230,11 +238,22 @@ final class ContainerJson {
         out.text("ProcessLabel", "");
         out.text("AppArmorProfile", more.appArmorProfile());
         out.textsOrNull("ExecIDs", more.execs());
-        RecordJson.write(out, "HostConfig", shown(record.getHostConfig()));
+        Map<String, @Nullable Object> hostFields = RecordJson.fields(shown(record.getHostConfig()));
+        Map<String, @Nullable Object> configFields = RecordJson.fields(config);
+        if (!version.hasLegacyFields()) {
+            hostFields.remove("KernelMemoryTCP");
+            configFields.remove("MacAddress");
+            configFields.remove("OnBuild", null);
+        }
+        out.tree("HostConfig", hostFields);
+        // Optional from API 1.52 on, but monitoring agents find a container's files by it.
         out.object("GraphDriver", driver -> {
             driver.tree("Data", more.layerFolders());
             driver.text("Name", record.getSnapshotter());
         });
+        if (!version.before(1, 52)) {
+            out.tree("Storage", Map.of("RootFS", Map.of("Snapshot", Map.of("Name", record.getSnapshotter()))));
+        }
         if (more.size() != null) {
             out.number("SizeRw", more.size().own());
             out.number("SizeRootFs", more.size().all());
@@ -242,8 +261,8 @@ final class ContainerJson {
         out.tree(
                 "Mounts",
                 record.getMountsList().stream().map(RecordJson::fields).toList());
-        RecordJson.write(out, "Config", config);
-        out.object("NetworkSettings", settings -> settings(settings, record));
+        out.tree("Config", configFields);
+        out.object("NetworkSettings", settings -> settings(settings, record, version));
     }
 
     private static String networkFile(More more, String name) {
@@ -296,10 +315,7 @@ final class ContainerJson {
         out.text("Output", probe.getOutput());
     }
 
-    private static void settings(JsonOut out, ContainerRecord record) {
-        EndpointSettings bridge =
-                record.getEndpointsMap().getOrDefault("bridge", EndpointSettings.getDefaultInstance());
-        out.text("Bridge", "");
+    private static void settings(JsonOut out, ContainerRecord record, ApiVersion version) {
         boolean own = isUp(record) && !record.getHostConfig().getNetworkMode().startsWith("container:");
         out.text("SandboxID", own ? record.getId() : "");
         out.text("SandboxKey", record.getSandboxKey());
@@ -313,6 +329,14 @@ final class ContainerJson {
                                     : bindings.stream().map(RecordJson::fields).toList()));
         }
         out.tree("Ports", ports);
+        if (version.hasLegacyFields()) {
+            defaultBridge(out, record.getEndpointsMap().getOrDefault("bridge", EndpointSettings.getDefaultInstance()));
+        }
+        out.tree("Networks", networks(record));
+    }
+
+    private static void defaultBridge(JsonOut out, EndpointSettings bridge) {
+        out.text("Bridge", "");
         out.flag("HairpinMode", false);
         out.text("LinkLocalIPv6Address", "");
         out.number("LinkLocalIPv6PrefixLen", 0);
@@ -326,6 +350,5 @@ final class ContainerJson {
         out.number("IPPrefixLen", bridge.getIpPrefixLen());
         out.text("IPv6Gateway", bridge.getIpv6Gateway());
         out.text("MacAddress", bridge.getMacAddress());
-        out.tree("Networks", networks(record));
     }
 }

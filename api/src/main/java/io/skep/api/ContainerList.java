@@ -25,13 +25,17 @@ final class ContainerList {
         boolean all = showsStopped(call, filters);
         boolean sizes = call.flag("size");
         Instant now = Instant.now();
+        ImageManifests manifests = new ImageManifests(engine, call.version());
         return Reply.json(JsonOut.array(
                 filters.apply(engine).stream()
                         .filter(container -> all || isUp(container.record()))
                         .limit(limit > 0 ? limit : Long.MAX_VALUE)
                         .toList(),
-                (out, container) ->
-                        ContainerJson.summary(out, container.record(), sizes ? container.size() : null, now)));
+                (out, container) -> {
+                    ContainerRecord record = container.record();
+                    ContainerJson.summary(out, record, sizes ? container.size() : null, now, call.version());
+                    manifests.write(out, record);
+                }));
     }
 
     /** Returns how many of the newest are asked for; 0 or less for all. */

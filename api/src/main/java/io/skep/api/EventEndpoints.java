@@ -4,12 +4,23 @@ import com.google.protobuf.Timestamp;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Locale;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /events}: what happens to the objects of the cluster. */
 final class EventEndpoints {
     private static final Duration FOREVER = Duration.ofDays(365);
+
+    /** RFC 7464: a record separator precedes each object. */
+    private static final String JSON_SEQUENCE = "application/json-seq";
+
+    private static final int RECORD_SEPARATOR = 0x1e;
+    private static final Set<String> FORMATS = Set.of(JSON_SEQUENCE, "application/x-ndjson", "application/jsonl");
+    private static final Pattern QUALITY = Pattern.compile(";\\s*q=([01](?:\\.[0-9]{1,3})?)");
 
     private final Gate gate;
     private final EventBuffer events;
@@ -38,7 +49,8 @@ final class EventEndpoints {
         }
         events.follow(gate.clusterOrNull());
         Instant end = until == null ? Instant.now().plus(FOREVER) : Times.instant(until);
-        return new Reply.Streamed(200, "application/json", out -> {
+        String contentType = contentType(call);
+        return new Reply.Streamed(200, contentType, out -> {
             try (EventBuffer.Listener listener =
                     events.listen(filters.get("type").contains(ClusterEvent.TASK))) {
                 out.onEnd(listener::end);
@@ -47,7 +59,7 @@ final class EventEndpoints {
                         boolean inTime = (since == null || Times.compare(event.time(), since) >= 0)
                                 && (until == null || isZero(until) || Times.compare(event.time(), until) <= 0);
                         if (inTime && event.matches(filters) && visible.test(event)) {
-                            out.write(line(event));
+                            out.write(line(event, call.version(), contentType));
                         }
                     }
                 }
@@ -58,7 +70,7 @@ final class EventEndpoints {
                         return;
                     }
                     if (event.matches(filters) && visible.test(event)) {
-                        out.write(line(event));
+                        out.write(line(event, call.version(), contentType));
                     }
                 }
             }
@@ -79,9 +91,31 @@ final class EventEndpoints {
         return text.isEmpty() ? null : Times.parse(name, text);
     }
 
-    private static byte[] line(ClusterEvent event) {
+    /** Returns the stream format that the client prefers; negotiation came with API 1.52. */
+    private static String contentType(Call call) {
+        String best = "application/json";
+        if (call.version().before(1, 52)) {
+            return best;
+        }
+        double bestQuality = 0;
+        for (String range : String.join(",", call.headers().getAll("Accept")).split(",", -1)) {
+            String type = range.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
+            Matcher weight = QUALITY.matcher(range);
+            double quality = weight.find() ? Double.parseDouble(weight.group(1)) : 1;
+            if (FORMATS.contains(type) && quality > bestQuality) {
+                best = type;
+                bestQuality = quality;
+            }
+        }
+        return best;
+    }
+
+    private static byte[] line(ClusterEvent event, ApiVersion version, String contentType) {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
-        line.writeBytes(JsonOut.object(event::write));
+        if (contentType.equals(JSON_SEQUENCE)) {
+            line.write(RECORD_SEPARATOR);
+        }
+        line.writeBytes(JsonOut.object(out -> event.write(out, version)));
         line.write('\n');
         return line.toByteArray();
     }

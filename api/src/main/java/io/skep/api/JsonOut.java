@@ -79,6 +79,7 @@ final class JsonOut {
     private void value(@Nullable Object tree) {
         switch (tree) {
             case String text -> writer.value(unicode(text));
+            case BigInteger number -> writer.value(number);
             case Map<?, ?> map -> {
                 writer.beginObject();
                 map.forEach((key, value) -> {

@@ -43,6 +43,13 @@ final class Lookup {
         return named.getFirst();
     }
 
+    /** Whether the input is the full id or the name of an object; that wins over any id prefix. */
+    static <T extends Message> boolean isExact(ClusterState state, Kind<T> kind, String input) {
+        return state.table(kind).get(input) != null
+                || state.table(kind).values().stream()
+                        .anyMatch(object -> name(state, kind, object).equals(input));
+    }
+
     private static <T extends Message> String name(ClusterState state, Kind<T> kind, T object) {
         return switch (object) {
             case Node node -> nodeName(node);

@@ -108,6 +108,7 @@ final class NetworkEndpoints {
         }
         try {
             return Optional.of(engine.networks().inspect(reference))
+                    .filter(network -> !isShadowed(network, reference))
                     .filter(network -> gate.clusterOrNull() == null
                             || !isLeftover(network, gate.cluster().local()));
         } catch (EngineException e) {
@@ -116,6 +117,15 @@ final class NetworkEndpoints {
             }
             throw e;
         }
+    }
+
+    /** Whether a local network matches only by id prefix, while a swarm network has exactly that name. */
+    private boolean isShadowed(NetworkRecord network, String reference) {
+        ClusterAccess cluster = gate.clusterOrNull();
+        return cluster != null
+                && !network.getName().equals(reference)
+                && !network.getId().equals(reference)
+                && Lookup.isExact(readable(cluster), Kind.NETWORK, reference);
     }
 
     /**
@@ -178,17 +188,29 @@ final class NetworkEndpoints {
         String scope = call.query("scope");
         Optional<NetworkRecord> found =
                 local(input).filter(network -> scope.isEmpty() || scope.equals(network.getScope()));
-        if (found.isPresent()) {
-            return Reply.json(RecordJson.object(found.get()));
-        }
         ClusterAccess cluster = gate.clusterOrNull();
+        boolean withStatus = !call.version().before(1, 52);
+        if (found.isPresent()) {
+            NetworkRecord network = found.get();
+            return Reply.json(JsonOut.object(out -> {
+                out.fields(RecordJson.fields(network));
+                if (withStatus) {
+                    NetworkStatus.write(out, network, cluster == null ? ClusterState.empty() : cluster.local());
+                }
+            }));
+        }
         if (cluster == null || !(scope.isEmpty() || scope.equals("swarm"))) {
             throw new ApiException(404, "network " + input + " not found");
         }
         ClusterState state = cluster.read();
         Network network = Lookup.find(state, Kind.NETWORK, input);
         List<NetworkJson.ServiceOn> services = verbose ? services(state, network) : null;
-        return Reply.json(JsonOut.object(out -> NetworkJson.write(out, network, services, call.version())));
+        return Reply.json(JsonOut.object(out -> {
+            NetworkJson.write(out, network, services, call.version());
+            if (withStatus) {
+                NetworkStatus.write(out, network, state);
+            }
+        }));
     }
 
     private static List<NetworkJson.ServiceOn> services(ClusterState state, Network network) {
@@ -278,11 +300,13 @@ final class NetworkEndpoints {
     /** Returns what the engine finds a network by; one of the swarm it may not know before a container is in it. */
     private String reference(Call call) {
         String reference = call.path("id");
+        if (gate.clusterOrNull() == null) {
+            // On a worker the engine asks the managers for the name.
+            return reference;
+        }
         return local(reference)
                 .map(NetworkRecord::getId)
-                .orElseGet(() -> gate.clusterOrNull() == null
-                        ? reference
-                        : ofSwarm(reference).getSpec().getAnnotations().getName());
+                .orElseGet(() -> ofSwarm(reference).getSpec().getAnnotations().getName());
     }
 
     private Reply remove(Call call) {

@@ -12,6 +12,7 @@ import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.NodeAnswer;
+import io.skep.wire.NodeCallHeader;
 import io.skep.wire.NodeRequest;
 import java.io.IOException;
 import java.io.InputStream;
@@ -85,7 +86,7 @@ final class RemoteContainers implements Router.Detour {
     Map<?, ?> process(ClusterAccess cluster, String reference) throws IOException, InterruptedException {
         Target target = process(cluster.local(), reference);
         if (target != null && !target.node().getId().equals(self.status().nodeId())) {
-            Reply reply = ask(cluster, target.node(), "/exec/" + target.id() + "/json", "");
+            Reply reply = ask(cluster, target.node(), "/exec/" + target.id() + "/json", "", ApiVersion.UNVERSIONED);
             return reply instanceof Reply.Whole whole
                             && reply.status() == 200
                             && JsonTree.read(whole.body().toByteArray()) instanceof Map<?, ?> process
@@ -108,18 +109,18 @@ final class RemoteContainers implements Router.Detour {
     }
 
     /** Asks a node for something that is not about what a user wrote. */
-    static Reply ask(ClusterAccess cluster, Node node, String path, String query)
+    static Reply ask(ClusterAccess cluster, Node node, String path, String query, ApiVersion version)
             throws IOException, InterruptedException {
         Router.Asked asked = new Router.Asked(
                 "GET " + path, path, query, Router.Input.WHOLE, _ -> Reply.error(404, "page not found"));
-        return forward(cluster, asked, question(query), "", new Target(node, ""));
+        return forward(cluster, asked, question(query, version), "", new Target(node, ""));
     }
 
     /** Returns a request of this manager itself. */
-    static Call question(String query) {
+    static Call question(String query, ApiVersion version) {
         return new Call(
                 "GET",
-                ApiVersion.NEWEST,
+                version,
                 Map.of(),
                 new QueryStringDecoder(query, StandardCharsets.UTF_8, false).parameters(),
                 EmptyHttpHeaders.INSTANCE,
@@ -155,9 +156,15 @@ final class RemoteContainers implements Router.Detour {
     private static Reply forward(ClusterAccess cluster, Router.Asked asked, Call call, String reference, Target target)
             throws IOException, InterruptedException {
         String name = Lookup.nodeName(target.node());
-        NodeRequest.Builder head = ForwardedCall.head(
-                        asked, call, "/v" + call.version() + path(asked, reference, target.id()))
+        // Nodes of the first release reject a version after 1.51 in the path.
+        String prefix = call.version().before(1, 52) ? "/v" + call.version() : "";
+        NodeRequest.Builder head = ForwardedCall.head(asked, call, prefix + path(asked, reference, target.id()))
                 .setNodeId(target.node().getId());
+        if (call.version().explicit()) {
+            head.addHeaders(NodeCallHeader.newBuilder()
+                    .setName(Router.VERSION_HEADER)
+                    .setValue(call.version().toString()));
+        }
         NodeMessages<NodeRequest, NodeAnswer> node;
         try {
             node = new NodeMessages<>(cluster.callNode(head.build()));

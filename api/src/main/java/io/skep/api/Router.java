@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
 
 /** The endpoints of the API by method and path, and how versions and refusals are answered. */
 final class Router {
+    /** Carries the API version of a forwarded request; an older node ignores it and answers in its newest version. */
+    static final String VERSION_HEADER = "Skep-Api-Version";
+
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
     /** {@code /v2/} is no version of this API, but the door of registries. */
     private static final Pattern VERSIONED = Pattern.compile("/v(?!2/)([0-9]+(?:\\.[0-9]+)?)(/.*)");
@@ -29,6 +32,7 @@ final class Router {
 
     private final Map<String, List<Route>> routesByHead = new HashMap<>();
     private Detour detour = (_, _) -> null;
+    private ApiVersion minimum = ApiVersion.OLDEST;
 
     /** Answers one kind of request. */
     @FunctionalInterface
@@ -103,6 +107,11 @@ final class Router {
                 .flatMap(List::stream)
                 .map(Route::name)
                 .toList();
+    }
+
+    /** Rejects clients that ask for an older API version. */
+    void requireAtLeast(ApiVersion version) {
+        minimum = version;
     }
 
     /** Asks that first for each request that has an endpoint. */
@@ -212,14 +221,17 @@ final class Router {
         } catch (IllegalArgumentException e) {
             return Reply.error(400, "malformed request path: " + e.getMessage());
         }
-        ApiVersion version = ApiVersion.NEWEST;
+        ApiVersion version = ApiVersion.UNVERSIONED;
         Matcher versioned = VERSIONED.matcher(path);
-        if (versioned.matches()) {
+        String named = versioned.matches() ? versioned.group(1) : headers.get(VERSION_HEADER);
+        if (named != null) {
             try {
-                version = ApiVersion.parse(versioned.group(1));
+                version = ApiVersion.parse(named);
             } catch (NumberFormatException e) {
                 return pageNotFound();
             }
+        }
+        if (versioned.matches()) {
             path = versioned.group(2);
         }
         if (method.equals("OPTIONS")) {
@@ -248,11 +260,11 @@ final class Router {
         return FileNames.text(bytes.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    private static void requireSupported(ApiVersion version) {
-        if (version.compareTo(ApiVersion.OLDEST) < 0) {
+    private void requireSupported(ApiVersion version) {
+        if (version.compareTo(minimum) < 0) {
             throw new ApiException(
                     400,
-                    "client version " + version + " is too old. Minimum supported API version is " + ApiVersion.OLDEST
+                    "client version " + version + " is too old. Minimum supported API version is " + minimum
                             + ", please upgrade your client to a newer version");
         }
         if (version.compareTo(ApiVersion.NEWEST) > 0) {

@@ -34,28 +34,36 @@ final class StatisticsEndpoints {
         }
         ContainerStats first = container.statistics(null);
         if (once) {
-            return Reply.json(RecordJson.object(first));
+            return Reply.json(json(first, call));
         }
         if (!streams) {
             // What a processor did can be told of a period only.
             Thread.sleep(PERIOD);
-            return Reply.json(RecordJson.object(container.statistics(first)));
+            return Reply.json(json(container.statistics(first), call));
         }
         return new Reply.Streamed(200, "application/json", out -> {
             Thread self = Thread.currentThread();
             out.onEnd(self::interrupt);
             ContainerStats before = first;
-            write(out, before);
+            write(out, json(before, call));
             while (isThere(container)) {
                 Thread.sleep(PERIOD);
                 before = container.statistics(before);
-                write(out, before);
+                write(out, json(before, call));
             }
         });
     }
 
-    private static void write(ResponseStream out, ContainerStats stats) throws IOException, InterruptedException {
-        byte[] object = RecordJson.object(stats);
+    private static byte[] json(ContainerStats stats, Call call) {
+        return JsonOut.object(out -> {
+            out.fields(RecordJson.fields(stats));
+            if (!call.version().before(1, 52)) {
+                out.text("os_type", Host.osType());
+            }
+        });
+    }
+
+    private static void write(ResponseStream out, byte[] object) throws IOException, InterruptedException {
         byte[] line = new byte[object.length + 1];
         System.arraycopy(object, 0, line, 0, object.length);
         line[object.length] = '\n';

@@ -23,8 +23,8 @@ final class StockContainers {
         return switch (asked.route()) {
             // Clients ask for it before they ask for logs.
             case "GET /containers/{id}/json" ->
-                Reply.json(JsonOut.object(
-                        out -> ContainerJson.inspect(out, KnownContainer.of(state, task), NOTHING_MORE)));
+                Reply.json(JsonOut.object(out ->
+                        ContainerJson.inspect(out, KnownContainer.of(state, task), NOTHING_MORE, call.version())));
             case "GET /containers/{id}/logs" -> {
                 if (!call.query("until").isEmpty()) {
                     throw refused(node, "the logs of its containers can be read with --since and --tail, not --until");

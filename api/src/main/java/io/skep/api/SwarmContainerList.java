@@ -83,14 +83,14 @@ final class SwarmContainerList {
             }
         }
         boolean all = ContainerList.showsStopped(call, filters);
-        Map<String, Answer> answers = ask(cluster, state, tasks.keySet(), question(call, filters, all));
+        Map<String, Answer> answers = ask(cluster, state, tasks.keySet(), question(call, filters, all), call.version());
         List<Map<String, @Nullable Object>> shown = new ArrayList<>();
         Instant now = Instant.now();
         for (Map.Entry<String, List<Task>> node : tasks.entrySet()) {
             Answer answer = answers.getOrDefault(node.getKey(), new Answer(null, "its node was removed"));
             for (Task task : node.getValue()) {
                 Map<String, @Nullable Object> container = answer.containers() == null
-                        ? known(KnownContainer.of(state, task), filters, all, answer.trouble(), now)
+                        ? known(KnownContainer.of(state, task), filters, all, answer.trouble(), now, call.version())
                         : answer.containers()
                                 .get(task.getStatus().getContainer().getContainerId());
                 if (container != null) {
@@ -118,13 +118,15 @@ final class SwarmContainerList {
                 + URLEncoder.encode(new String(text, StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     }
 
-    private Map<String, Answer> ask(ClusterAccess cluster, ClusterState state, Set<String> nodeIds, String query)
+    private Map<String, Answer> ask(
+            ClusterAccess cluster, ClusterState state, Set<String> nodeIds, String query, ApiVersion version)
             throws InterruptedException {
         List<Node> nodes = state.nodes().values().stream()
                 .filter(node -> nodeIds.contains(node.getId()))
                 .toList();
-        List<Callable<Answer>> questions =
-                nodes.stream().map(node -> question(cluster, node, query)).toList();
+        List<Callable<Answer>> questions = nodes.stream()
+                .map(node -> question(cluster, node, query, version))
+                .toList();
         Map<String, Answer> answers = new LinkedHashMap<>();
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         try {
@@ -152,7 +154,7 @@ final class SwarmContainerList {
         }
     }
 
-    private Callable<Answer> question(ClusterAccess cluster, Node node, String query) {
+    private Callable<Answer> question(ClusterAccess cluster, Node node, String query, ApiVersion version) {
         if (node.getStatus().getState() == NodeStatus.State.DOWN) {
             return () -> new Answer(null, "node " + Lookup.nodeName(node) + " is down");
         }
@@ -161,8 +163,8 @@ final class SwarmContainerList {
         }
         return () -> {
             Reply reply = node.getId().equals(self.status().nodeId())
-                    ? local.answer(RemoteContainers.question(query))
-                    : RemoteContainers.ask(cluster, node, ContainerList.ROUTE, query);
+                    ? local.answer(RemoteContainers.question(query, version))
+                    : RemoteContainers.ask(cluster, node, ContainerList.ROUTE, query, version);
             if (!(reply instanceof Reply.Whole whole) || reply.status() != 200) {
                 throw new IOException("the answer has status " + reply.status());
             }
@@ -179,7 +181,12 @@ final class SwarmContainerList {
     }
 
     private static @Nullable Map<String, @Nullable Object> known(
-            ContainerRecord record, ContainerFilters filters, boolean all, String trouble, Instant now)
+            ContainerRecord record,
+            ContainerFilters filters,
+            boolean all,
+            String trouble,
+            Instant now,
+            ApiVersion version)
             throws IOException {
         if (!(all || ContainerList.isUp(record))
                 || !filters.matches(record)
@@ -187,7 +194,7 @@ final class SwarmContainerList {
                         .matchesExactly("ancestor", record.getConfig().getImage())) {
             return null;
         }
-        byte[] text = JsonOut.object(out -> ContainerJson.summary(out, record, null, now));
+        byte[] text = JsonOut.object(out -> ContainerJson.summary(out, record, null, now, version));
         if (!(JsonTree.read(text) instanceof Map<?, ?> fields)) {
             throw new IOException("a container is no document");
         }

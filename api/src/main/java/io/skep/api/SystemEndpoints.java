@@ -4,9 +4,7 @@ import com.google.protobuf.Timestamp;
 import io.skep.engine.Container;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineDescription;
-import io.skep.engine.Workbench;
 import io.skep.engine.runtime.Controllers;
-import io.skep.image.Images;
 import io.skep.image.oci.RegistrySettings;
 import io.skep.linux.Machine;
 import io.skep.manager.ClusterAccess;
@@ -15,12 +13,10 @@ import io.skep.wire.Cluster;
 import io.skep.wire.Peer;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class SystemEndpoints {
     /** Stands where Docker names its Go, which clients expect to be something. */
     private static final String LANGUAGE = "java" + Runtime.version().feature();
-
-    private static final Set<String> DISK_USERS = Set.of("container", "image", "volume", "build-cache");
 
     private final EngineInfo engine;
     private final SwarmNode node;
@@ -44,10 +38,11 @@ final class SystemEndpoints {
     }
 
     void addTo(Router router) {
+        router.requireAtLeast(ApiVersion.parse(engine.minApiVersion()));
         router.add("GET", "/_ping", call -> ping("OK"));
         router.add("HEAD", "/_ping", call -> ping(""));
         router.add("GET", "/version", call -> Reply.json(JsonOut.object(this::version)));
-        router.add("GET", "/system/df", this::diskUsage);
+        router.add("GET", "/system/df", call -> DiskUsage.answer(gate.engine(), call));
         router.add("GET", "/info", call -> Reply.json(JsonOut.object(out -> info(out, call.version()))));
     }
 
@@ -77,7 +72,7 @@ final class SystemEndpoints {
         details.put("GoVersion", LANGUAGE);
         details.put("JavaVersion", Runtime.version().toString());
         details.put("KernelVersion", Host.kernelVersion());
-        details.put("MinAPIVersion", ApiVersion.OLDEST.toString());
+        details.put("MinAPIVersion", engine.minApiVersion());
         details.put("Os", Host.osType());
         out.object("Platform", platform -> platform.text("Name", "Skep"));
         List<Component> components = new ArrayList<>();
@@ -100,7 +95,7 @@ final class SystemEndpoints {
         });
         out.text("Version", engine.version());
         out.text("ApiVersion", ApiVersion.NEWEST.toString());
-        out.text("MinAPIVersion", ApiVersion.OLDEST.toString());
+        out.text("MinAPIVersion", engine.minApiVersion());
         out.text("GitCommit", engine.commit());
         out.text("GoVersion", LANGUAGE);
         out.text("Os", Host.osType());
@@ -201,6 +196,9 @@ final class SystemEndpoints {
         commit(out, version, "RuncCommit", described == null ? "" : described.runtimeCommit());
         commit(out, version, "InitCommit", described == null ? "" : described.initCommit());
         out.texts("SecurityOptions", described == null ? List.of() : described.securityOptions());
+        if (described != null && !version.before(1, 49)) {
+            out.object("FirewallBackend", firewall -> firewall.text("Driver", "nftables"));
+        }
         out.nothing("CDISpecDirs");
         if (described != null) {
             out.object("Containerd", containerd -> {
@@ -272,65 +270,6 @@ final class SystemEndpoints {
         out.number("ContainersRunning", running);
         out.number("ContainersPaused", paused);
         out.number("ContainersStopped", stopped);
-    }
-
-    private Reply diskUsage(Call call) {
-        List<String> types =
-                call.version().before(1, 42) ? List.of() : call.query().getOrDefault("type", List.of());
-        for (String type : types) {
-            if (!DISK_USERS.contains(type)) {
-                throw new ApiException(400, "unknown object type: " + type);
-            }
-        }
-        Engine containers = gate.engine();
-        Instant now = Instant.now();
-        return Reply.json(JsonOut.object(out -> {
-            boolean withImages = types.isEmpty() || types.contains("image");
-            out.number("LayersSize", withImages ? containers.images().layerBytes() : 0);
-            out.tree("Images", withImages ? images(containers) : List.of());
-            boolean withContainers = types.isEmpty() || types.contains("container");
-            out.array(
-                    "Containers",
-                    withContainers ? containers.containers().listed() : List.<Container>of(),
-                    (item, container) -> ContainerJson.summary(item, container.record(), container.size(), now));
-            boolean withVolumes = types.isEmpty() || types.contains("volume");
-            out.tree(
-                    "Volumes",
-                    withVolumes
-                            ? containers.volumes().all().stream()
-                                    .map(volume -> RecordJson.fields(volume.toBuilder()
-                                            .setUsageData(containers.volumes().usage(volume.getName()))
-                                            .build()))
-                                    .toList()
-                            : List.of());
-            boolean withBuildCache = types.isEmpty() || types.contains("build-cache");
-            out.array(
-                    "BuildCache",
-                    withBuildCache ? containers.buildCache() : List.<Workbench.Kept>of(),
-                    (item, kept) -> {
-                        item.text("ID", kept.id());
-                        item.text("Type", kept.type());
-                        item.text("Description", kept.description());
-                        item.flag("InUse", false);
-                        item.flag("Shared", false);
-                        item.number("Size", kept.sizeBytes());
-                        item.time("CreatedAt", io.skep.common.Times.of(kept.created()));
-                        item.nothing("LastUsedAt");
-                        item.number("UsageCount", 0);
-                    });
-        }));
-    }
-
-    /** Returns the images with the number of containers that were made from each. */
-    private static List<Map<String, @Nullable Object>> images(Engine engine) {
-        List<String> used = engine.containers().all().stream()
-                .map(container -> container.record().getImageId())
-                .toList();
-        return engine.images().list(Images.Filter.NONE, true, false).stream()
-                .map(image -> RecordJson.fields(image.toBuilder()
-                        .setContainers(Collections.frequency(used, image.getId()))
-                        .build()))
-                .toList();
     }
 
     private void swarm(JsonOut out) {

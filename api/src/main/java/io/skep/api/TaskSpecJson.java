@@ -2,6 +2,7 @@ package io.skep.api;
 
 import com.google.protobuf.BoolValue;
 import com.google.protobuf.Duration;
+import com.google.protobuf.Int64Value;
 import io.skep.wire.ConfigReference;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.FileTarget;
@@ -83,12 +84,39 @@ final class TaskSpecJson {
                 }
             });
             resources.ifObject("Reservations", wanted -> requirements.setReservations(CommonJson.resources(wanted)));
+            if (!version.before(1, 52)) {
+                readSwap(resources, requirements);
+            }
             spec.setResources(requirements);
         });
         in.ifObject("RestartPolicy", restart -> spec.setRestart(readRestart(restart)));
         in.ifObject("Placement", placement -> spec.setPlacement(readPlacement(placement, version)));
         in.ifObject("LogDriver", driver -> spec.setLogDriver(CommonJson.driver(driver)));
         return spec.setContainer(containerSpec).build();
+    }
+
+    private static void readSwap(JsonIn in, ResourceRequirements.Builder requirements) {
+        if (in.has("SwapBytes")) {
+            long bytes = in.number("SwapBytes");
+            long memory = requirements.getLimits().getMemoryBytes();
+            if (memory <= 0) {
+                throw new ApiException(400, "memory swap provided, but no memory-limit was set");
+            }
+            if (bytes < -1 || bytes > Long.MAX_VALUE - memory) {
+                throw new ApiException(
+                        400, "invalid SwapBytes " + bytes + ": expected a size in bytes, or -1 for unlimited swap");
+            }
+            requirements.setSwapBytes(Int64Value.of(bytes));
+        }
+        // Clients send -1 to unset it.
+        long swappiness = in.has("MemorySwappiness") ? in.number("MemorySwappiness") : -1;
+        if (swappiness < -1 || swappiness > 100) {
+            throw new ApiException(
+                    400, "invalid MemorySwappiness " + swappiness + ": expected 0 to 100, or -1 for the default");
+        }
+        if (swappiness >= 0) {
+            requirements.setMemorySwappiness(Int64Value.of(swappiness));
+        }
     }
 
     private static boolean hasPidsLimit(TaskSpec spec) {
@@ -108,6 +136,12 @@ final class TaskSpecJson {
         }
         if (resources.hasReservations()) {
             out.object("Reservations", wanted -> CommonJson.resources(wanted, resources.getReservations()));
+        }
+        if (resources.hasSwapBytes()) {
+            out.number("SwapBytes", resources.getSwapBytes().getValue());
+        }
+        if (resources.hasMemorySwappiness()) {
+            out.number("MemorySwappiness", resources.getMemorySwappiness().getValue());
         }
     }
 

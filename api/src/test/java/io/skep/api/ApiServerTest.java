@@ -53,7 +53,7 @@ class ApiServerTest {
 
         assertThat(answer)
                 .startsWith("HTTP/1.1 200 OK\r\n")
-                .containsIgnoringCase("Api-Version: 1.51\r\n")
+                .containsIgnoringCase("Api-Version: 1.52\r\n")
                 .contains("Docker-Experimental: false\r\n")
                 .contains("Ostype: linux\r\n")
                 .contains("Server: Docker/0.1.0 (linux)\r\n")
@@ -110,13 +110,14 @@ class ApiServerTest {
         return Stream.of(
                 new Object[] {"1.24", 200, "OK"},
                 new Object[] {"1.51", 200, "OK"},
+                new Object[] {"1.52", 200, "OK"},
                 new Object[] {
                     "1.23",
                     400,
                     "client version 1.23 is too old. Minimum supported API version is 1.24, please upgrade your client"
                             + " to a newer version"
                 },
-                new Object[] {"1.52", 400, "client version 1.52 is too new. Maximum supported API version is 1.51"},
+                new Object[] {"1.53", 400, "client version 1.53 is too new. Maximum supported API version is 1.52"},
                 new Object[] {"1.99999999999", 404, "page not found"});
     }
 

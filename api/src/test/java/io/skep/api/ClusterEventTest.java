@@ -66,7 +66,7 @@ class ClusterEventTest {
         for (String filter : List.of("container=eb", "image=b", "event=start", "scope=swarm", "type=network")) {
             assertThat(event.matches(filter(filter))).as(filter).isFalse();
         }
-        assertThat(new String(JsonOut.object(event::write), StandardCharsets.UTF_8))
+        assertThat(new String(JsonOut.object(out -> event.write(out, new ApiVersion(1, 51))), StandardCharsets.UTF_8))
                 .startsWith("{\"status\":\"exec_start: ls\",\"id\":\"abc\",\"from\":\"bb:1\",\"Type\":\"container\"");
     }
 

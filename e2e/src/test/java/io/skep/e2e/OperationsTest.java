@@ -364,8 +364,9 @@ class OperationsTest {
     @Order(9)
     void engineAndEvents() {
         twins.answers(
-                "1.51 1.24 linux amd64",
-                "version --format" + " '{{with .Server}}{{.APIVersion}} {{.MinAPIVersion}} {{.Os}} {{.Arch}}{{end}}'");
+                "true 1.24 linux amd64",
+                "version --format"
+                        + " '{{with .Server}}{{ge .APIVersion \"1.51\"}} {{.MinAPIVersion}} {{.Os}} {{.Arch}}{{end}}'");
         twins.answers(
                 "active true 2 1 linux x86_64 {host}1",
                 "info --format '{{with .Swarm}}{{.LocalNodeState}} {{.ControlAvailable}} {{.Nodes}} {{.Managers}}{{end}}"

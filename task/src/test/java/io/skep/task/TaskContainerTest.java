@@ -195,7 +195,11 @@ final class TaskContainerTest {
         assertThat(resources.getCpuQuota()).isZero();
         Task.Builder large = task.clone();
         large.getSpecBuilder().getResourcesBuilder().getLimitsBuilder().setNanoCpus(4096_000_000_000L);
-        assertThat(TaskContainer.of(large.build(), NODE).create().getHostConfig().getResources().getNanoCpus())
+        assertThat(TaskContainer.of(large.build(), NODE)
+                        .create()
+                        .getHostConfig()
+                        .getResources()
+                        .getNanoCpus())
                 .isEqualTo(Runtime.getRuntime().availableProcessors() * 1_000_000_000L);
         assertThat(resources.getMemory()).isEqualTo(1 << 26);
         assertThat(resources.getMemorySwap()).isEqualTo((1 << 26) + (1 << 20));

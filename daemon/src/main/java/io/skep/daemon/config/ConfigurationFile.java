@@ -201,7 +201,8 @@ final class ConfigurationFile {
             Stream<String> own = Arrays.stream(Key.values()).map(key -> key.key);
             Stream<String> docker = ForeignKey.ALL.stream().map(ForeignKey::key).flatMap(Stream::ofNullable);
             String nearest = Nearest.to(name, Stream.concat(own, docker));
-            boolean similar = Nearest.distance(name.toLowerCase(Locale.ROOT), nearest) <= Math.max(2, name.length() / 2);
+            boolean similar =
+                    Nearest.distance(name.toLowerCase(Locale.ROOT), nearest) <= Math.max(2, name.length() / 2);
             throw mistake(
                     member.position(),
                     "unknown key \"" + name + "\"; "

@@ -295,9 +295,7 @@ final class Settings {
                         Key.LAN_CLIENTS,
                         text -> text.contains("/")
                                 ? Subnet.parse(text).network()
-                                : new Subnet(
-                                        ipAddress(text),
-                                        ipAddress(text).getAddress().length * 8)));
+                                : new Subnet(ipAddress(text), ipAddress(text).getAddress().length * 8)));
     }
 
     /** Reads the name of a domain, which people write with a dot at either end too. */
@@ -781,7 +779,8 @@ final class Settings {
         try {
             return Path.of(text).toAbsolutePath().normalize();
         } catch (InvalidPathException e) {
-            throw mistake(key, new Setting(text, rowsOf(key).getFirst().sources().getFirst()), INVALID_PATH);
+            throw mistake(
+                    key, new Setting(text, rowsOf(key).getFirst().sources().getFirst()), INVALID_PATH);
         }
     }
 

@@ -602,22 +602,40 @@ class ConfigurationTest {
     void noValueOfAnyKeyShowsTheTextOfAJavaException() {
         List<String> numbers = List.of("1450.0", "1e3", "-1", "99999999999", "9".repeat(30));
         List<String> texts = List.of(
-                "x y", "1.5", "999.1.1.1", "10.0.0.0/99", "10.0.0.0/x", "a=b", "http://a b", "tcp://[", "::zz", "%zz",
-                "\\u0000", "/", "/bin/sh", "9".repeat(30), "udp://a:99999");
-        Pattern leaked = Pattern.compile("Exception|java\\.|For input string|Illegal|at index|literal|Input length|Nul |null");
+                "x y",
+                "1.5",
+                "999.1.1.1",
+                "10.0.0.0/99",
+                "10.0.0.0/x",
+                "a=b",
+                "http://a b",
+                "tcp://[",
+                "::zz",
+                "%zz",
+                "\\u0000",
+                "/",
+                "/bin/sh",
+                "9".repeat(30),
+                "udp://a:99999");
+        Pattern leaked =
+                Pattern.compile("Exception|java\\.|For input string|Illegal|at index|literal|Input length|Nul |null");
         for (Key key : Key.values()) {
             Stream<String> quoted = texts.stream().map(text -> '"' + text + '"');
             Stream<String> values = switch (key.type) {
                 case BOOLEAN, INTEGER -> numbers.stream();
                 case STRING -> quoted;
                 case STRINGS -> quoted.map("[%s]"::formatted);
-                case OPTIONS -> quoted.flatMap(text -> Stream.of("max-size", "max-file", "compress", "labels-regex", "max-buffer-size")
-                        .map(option -> "{\"%s\": %s}".formatted(option, text)));
-                case OPTIONS_BY_DRIVER -> quoted.map("{\"bridge\": {\"com.docker.network.driver.mtu\": %s}}"::formatted);
+                case OPTIONS ->
+                    quoted.flatMap(
+                            text -> Stream.of("max-size", "max-file", "compress", "labels-regex", "max-buffer-size")
+                                    .map(option -> "{\"%s\": %s}".formatted(option, text)));
+                case OPTIONS_BY_DRIVER ->
+                    quoted.map("{\"bridge\": {\"com.docker.network.driver.mtu\": %s}}"::formatted);
                 case ULIMITS -> numbers.stream().map("{\"nofile\": {\"Soft\": %s}}"::formatted);
-                case POOLS -> Stream.concat(
-                        numbers.stream().map("[{\"base\": \"10.0.0.0/8\", \"size\": %s}]"::formatted),
-                        quoted.map("[{\"base\": %s, \"size\": 24}]"::formatted));
+                case POOLS ->
+                    Stream.concat(
+                            numbers.stream().map("[{\"base\": \"10.0.0.0/8\", \"size\": %s}]"::formatted),
+                            quoted.map("[{\"base\": %s, \"size\": 24}]"::formatted));
                 case BUILDER -> quoted.map("{\"gc\": {\"defaultKeepStorage\": %s}}"::formatted);
                 case RUNTIMES -> quoted.map("{\"other\": {\"path\": %s}}"::formatted);
             };

@@ -1,0 +1,48 @@
+package io.skep.api;
+
+import io.skep.common.MediaTypes;
+import io.skep.engine.Engine;
+import io.skep.engine.record.ContainerRecord;
+import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.ImageDocument;
+import io.skep.image.oci.Json;
+import io.skep.image.oci.Platform;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Adds {@code ImageManifestDescriptor} (API 1.48) to the containers of one response; reads each manifest once. */
+final class ImageManifests {
+    private final Engine engine;
+    private final ApiVersion version;
+    private final Map<String, Optional<ContentDescriptor>> byDigest = new HashMap<>();
+
+    ImageManifests(Engine engine, ApiVersion version) {
+        this.engine = engine;
+        this.version = version;
+    }
+
+    void write(JsonOut out, ContainerRecord container) {
+        if (!version.before(1, 48) && !container.getManifestDigest().isEmpty()) {
+            byDigest.computeIfAbsent(container.getManifestDigest(), digest -> read(digest, container.getPlatform()))
+                    .ifPresent(manifest -> out.tree("ImageManifestDescriptor", manifest.tree()));
+        }
+    }
+
+    private Optional<ContentDescriptor> read(String digest, String platform) {
+        try {
+            byte[] manifest = engine.images().read(digest, 0, ImageDocument.BYTES_MAX);
+            String mediaType = Json.parse(manifest).text("mediaType");
+            return Optional.of(new ContentDescriptor(
+                    mediaType.isEmpty() ? MediaTypes.OCI_MANIFEST : mediaType,
+                    digest,
+                    manifest.length,
+                    Map.of(),
+                    Optional.of(Platform.parse(platform))));
+        } catch (IOException | IllegalArgumentException e) {
+            // The image was removed by force, or names no platform. The field is optional.
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package io.skep.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.certs.RootCertificateAuthority;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+
+/** What API 1.48 to 1.52 added and removed, against a real engine. Older versions keep their shapes. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Timeout(240)
+class ApiVersionsTest {
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final FakeNode node = new FakeNode();
+    private FakeCluster cluster;
+    private ServedEngine served;
+    private DockerCli docker;
+
+    @BeforeAll
+    void start() throws Exception {
+        cluster =
+                FakeCluster.start(RootCertificateAuthority.create(Instant.now()).certificatePem());
+        node.manage(cluster, FakeCluster.MANAGER_ID, "10.0.0.1");
+        served = new ServedEngine("/skep-api-versions-test", node);
+        served.importImage();
+        docker = DockerCli.on(DockerCli.programs().findFirst().orElseThrow(), served.socket());
+        docker.ok("create", "--name=idle", "--network=none", "bb");
+    }
+
+    @AfterAll
+    void stop() throws Exception {
+        http.close();
+        served.close();
+        cluster.close();
+    }
+
+    private HttpResponse<String> send(InetSocketAddress server, String path, String body, String... headers)
+            throws IOException, InterruptedException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://localhost:" + server.getPort() + path))
+                .header("Content-Type", "application/json");
+        if (headers.length > 0) {
+            request.headers(headers);
+        }
+        if (!body.isEmpty()) {
+            request.POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')));
+        }
+        return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    /** Returns the body with single quotes, which are easier to read in assertions. */
+    private String get(String path, String... headers) throws Exception {
+        return send(served.address, path, "", headers).body().replace('"', '\'');
+    }
+
+    private String post(String path, String body) throws Exception {
+        HttpResponse<String> response = send(served.address, path, body);
+        return response.statusCode() + " " + response.body();
+    }
+
+    @Test
+    void servicesHaveSwapSettings() throws Exception {
+        String spec = "{'Name':'%s','TaskTemplate':{'ContainerSpec':{'Image':'bb'},'Resources':{%s}}}";
+        String swap = "'Limits':{'MemoryBytes':67108864},'SwapBytes':1048576,'MemorySwappiness':0";
+
+        assertThat(post("/v1.52/services/create", spec.formatted("new", swap))).startsWith("201");
+        assertThat(post("/v1.51/services/create", spec.formatted("old", swap))).startsWith("201");
+
+        assertThat(get("/v1.52/services/new")).contains("'SwapBytes':1048576,'MemorySwappiness':0");
+        assertThat(get("/v1.52/services/old")).doesNotContain("Swap");
+        assertThat(post("/v1.52/services/create", spec.formatted("bad", "'SwapBytes':1")))
+                .startsWith("400")
+                .contains("no memory-limit was set");
+        assertThat(post("/v1.52/services/create", spec.formatted("bad", "'MemorySwappiness':101")))
+                .startsWith("400")
+                .contains("expected 0 to 100");
+    }
+
+    @Test
+    void containersHaveTheShapeOfEachVersion() throws Exception {
+        assertThat(get("/v1.52/containers/idle/json"))
+                .contains("'Storage':{'RootFS':{'Snapshot':{'Name':'overlayfs'}}}")
+                .doesNotContain("HairpinMode", "'Bridge'", "OnBuild");
+        assertThat(get("/v1.51/containers/idle/json"))
+                .contains(
+                        "HairpinMode",
+                        "OnBuild",
+                        "'ImageManifestDescriptor':{'mediaType':'application/vnd.oci.image.manifest")
+                .doesNotContain("'Storage'");
+        assertThat(get("/v1.47/containers/idle/json")).doesNotContain("ImageManifestDescriptor");
+        assertThat(get("/containers/idle/json")).contains("HairpinMode", "'Storage'");
+        assertThat(get("/containers/idle/json", Router.VERSION_HEADER, "1.52")).doesNotContain("HairpinMode");
+        assertThat(get("/v1.52/containers/json?all=1"))
+                .contains("'Health':{'Status':'none','FailingStreak':0}", "ImageManifestDescriptor");
+        assertThat(get("/v1.51/containers/json?all=1")).doesNotContain("Health");
+        assertThat(get("/v1.52/containers/idle/stats?stream=0&one-shot=1")).contains("'os_type':'linux'");
+        assertThat(get("/v1.51/containers/idle/stats?stream=0&one-shot=1")).doesNotContain("os_type");
+        assertThat(post("/v1.52/containers/create", "{'Image':'bb','MacAddress':'02:42:00:00:00:01'}"))
+                .startsWith("400")
+                .contains("use endpoint-specific MAC address");
+        assertThat(get("/v1.49/info")).contains("'FirewallBackend':{'Driver':'nftables'}");
+        assertThat(get("/v1.48/info")).doesNotContain("FirewallBackend");
+    }
+
+    @Test
+    void eventsLoseTheirLegacyFieldsAndNegotiateAFormat() throws Exception {
+        String past = "/events?since=1&until=" + (Instant.now().getEpochSecond() + 1);
+
+        assertThat(get("/v1.51" + past)).contains("'status':'create'", "'from':'bb'");
+        assertThat(get(past)).contains("'status':'create'");
+        assertThat(get("/v1.52" + past))
+                .startsWith("{")
+                .contains("'Action':'create'")
+                .doesNotContain("'status'");
+        HttpResponse<String> sequence =
+                send(served.address, "/v1.52" + past, "", "Accept", "application/x-ndjson;q=0.5, application/json-seq");
+        assertThat(sequence.headers().firstValue("Content-Type")).hasValue("application/json-seq");
+        assertThat(sequence.body()).startsWith("\u001e{");
+    }
+
+    @Test
+    void diskUsageHasTotals() throws Exception {
+        docker.ok("volume", "create", "unused");
+        Files.writeString(
+                Path.of(
+                        docker.ok("volume", "inspect", "--format={{.Mountpoint}}", "unused")
+                                .strip(),
+                        "file"),
+                "12345");
+
+        assertThat(get("/v1.52/system/df?type=volume"))
+                .contains("'VolumeUsage':{'TotalCount':1,'Reclaimable':5,'TotalSize':5}", "'Volumes':[{");
+        assertThat(get("/v1.52/system/df?verbose=1"))
+                .contains("'ImageUsage':{'ActiveCount':1,", "'Items':[{")
+                .doesNotContain("LayersSize");
+        assertThat(get("/v1.51/system/df?verbose=1")).contains("LayersSize").doesNotContain("ImageUsage");
+    }
+
+    @Test
+    void networksCountTheirAddresses() throws Exception {
+        docker.ok(
+                "network",
+                "create",
+                "-d",
+                "overlay",
+                "--subnet=10.77.0.0/24",
+                "--ip-range=10.77.0.128/25",
+                "--gateway=10.77.0.1",
+                "counted");
+
+        // The network, gateway and broadcast addresses; only the last is in the range.
+        assertThat(get("/v1.52/networks/counted"))
+                .contains("'Status':{'IPAM':{'Subnets':{'10.77.0.0/24':{'IPsInUse':3,'DynamicIPsAvailable':127}}}}");
+        assertThat(get("/v1.52/networks/none")).contains("'Status':{'IPAM':{}}");
+        assertThat(get("/v1.51/networks/counted")).doesNotContain("Status");
+    }
+
+    @Test
+    void theNameOfAnOverlayWinsOverTheIdPrefixOfALocalNetwork() throws Exception {
+        String localId =
+                docker.ok("network", "inspect", "--format={{.Id}}", "none").strip();
+        String name = localId.substring(0, 6);
+        String id = docker.ok("network", "create", "-d", "overlay", name).strip();
+
+        assertThat(docker.ok("network", "inspect", "--format={{.Id}}", name).strip())
+                .isEqualTo(id);
+        docker.ok("network", "rm", name);
+        assertThat(docker.ok("network", "inspect", "--format={{.Id}}", name).strip())
+                .isEqualTo(localId);
+    }
+
+    @Test
+    void olderClientsAreRejectedBelowTheConfiguredMinimum() throws Exception {
+        Path folder = Files.createDirectory(served.folder.resolve("strict"));
+        EngineInfo info =
+                new EngineInfo("ID", "host", "0.1.0", "", "", folder, List::of, () -> false, List::of, "1.44");
+        try (ApiServer strict = new ApiServer(info, new FakeNode(), null)) {
+            InetSocketAddress address = (InetSocketAddress) strict.listen(
+                    new ListenAddress.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null));
+
+            assertThat(send(address, "/v1.43/version", "").body()).contains("Minimum supported API version is 1.44");
+            assertThat(send(address, "/v1.44/version", "").body()).contains("\"MinAPIVersion\":\"1.44\"");
+        }
+    }
+}

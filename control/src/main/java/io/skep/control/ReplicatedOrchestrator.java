@@ -1,5 +1,6 @@
 package io.skep.control;
 
+import io.skep.wire.Node;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Transaction;
@@ -88,6 +89,33 @@ final class ReplicatedOrchestrator extends Orchestrator {
     protected void observeRemoval(Service service, Task task) {
         super.observeRemoval(service, task);
         disturb(service.getId());
+    }
+
+    @Override
+    protected void observeNode(Event<Node> event, ClusterState state) {
+        super.observeNode(event, state);
+        if (Nodes.placementChanges(event)) {
+            for (Task task : state.tasksOfNode(event.id())) {
+                Service service = state.services().get(task.getServiceId());
+                if (service != null && handles(service)) {
+                    recheckPlacement(service, task);
+                }
+            }
+        }
+    }
+
+    @Override
+    protected void observeTask(Service service, Task task) {
+        if (task.getStatus().getState() == TaskState.ASSIGNED && TaskStates.isWanted(task)) {
+            recheckPlacement(service, task);
+        }
+    }
+
+    /** Whether a task with older constraints is replaced or takes over the new ones depends on its node. */
+    private void recheckPlacement(Service service, Task task) {
+        if (!task.getSpec().getPlacement().equals(service.getSpec().getTask().getPlacement())) {
+            reconcileLater(service.getId());
+        }
     }
 
     private void disturb(String serviceId) {

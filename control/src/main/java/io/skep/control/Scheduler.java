@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The waiting tasks of one version of a service form a group, which is placed together. A group is tried as soon as
  * it gets a task; what could not be placed says why in its status, and is tried again {@value #RETRY_DELAY_MILLIS} ms
- * after a node changed or a task let something go, so that many such changes cost one try. Tasks that belong to a node
+ * after a node changed or a task took or let go of something, so that many such changes cost one try. Tasks that belong to a node
  * from the start (global services, attachments) only need its consent.
  *
  * <p><b>What is decided</b> is what one gets by asking every node for every group, and taking the best of those that
@@ -294,6 +294,8 @@ final class Scheduler implements Loop {
                 countOfService(after.getServiceId(), load, 1);
             }
             loads.changed(load);
+            // No waiting task gains a node by this, but the reason that it gives may change.
+            roomChanged = true;
         }
     }
 

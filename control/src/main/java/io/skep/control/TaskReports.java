@@ -26,7 +26,7 @@ final class TaskReports {
     private final Map<String, String> shared = new HashMap<>();
 
     /**
-     * Takes over each status that is not behind the known one. Tasks that are gone are no error. A node that reports
+     * Takes over each status that is not behind the known one; a terminal state is final. Tasks that are gone are no error. A node that reports
      * about another's task is not heard at all: the manager that took the report refuses such a one, unless the task
      * moved in the same moment.
      */
@@ -62,7 +62,9 @@ final class TaskReports {
             boolean known = TaskState.forNumber(status.getStateValue()) != null;
             boolean behind = status.getStateValue() < task.getStatus().getStateValue();
             boolean ahead = status.getStateValue() > task.getStatus().getStateValue();
-            if (!known || behind || (!ahead && isSame(status, task.getStatus()))) {
+            // A node that lost its memory reports a task as failed that has completed meanwhile.
+            boolean endsAgain = ahead && TaskStates.isTerminal(task);
+            if (!known || behind || endsAgain || (!ahead && isSame(status, task.getStatus()))) {
                 continue;
             }
             transaction.put(

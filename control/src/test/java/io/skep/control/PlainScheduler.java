@@ -78,6 +78,7 @@ final class PlainScheduler implements Loop {
                 load(task.getNodeId()).fail(task, failedAt);
             }
         }
+        roomChanged = false;
     }
 
     @Override
@@ -197,6 +198,7 @@ final class PlainScheduler implements Loop {
         if (takes) {
             counted.put(task.getId(), task);
             load(task.getNodeId()).add(task);
+            roomChanged = true;
         }
     }
 

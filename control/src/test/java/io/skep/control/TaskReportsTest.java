@@ -104,6 +104,13 @@ class TaskReportsTest {
     }
 
     @Test
+    void aTerminalStateIsFinal() {
+        leader.run(report("w1", update("of-w1", status(TaskState.COMPLETE, world.now()))));
+        leader.run(report("w1", update("of-w1", status(TaskState.FAILED, world.now()))));
+        assertThat(stored("of-w1").getStatus().getState()).isEqualTo(TaskState.COMPLETE);
+    }
+
+    @Test
     void unknownTasksAndEmptyReportsAreSkipped() {
         leader.run(report(
                 "w1",
@@ -143,7 +150,7 @@ class TaskReportsTest {
         for (TaskState state : states) {
             if (state != TaskState.UNRECOGNIZED) {
                 leader.run(report("w1", update("of-w1", status(state, world.now()))));
-                highest = Math.max(highest, state.getNumber());
+                highest = highest > TaskState.RUNNING_VALUE ? highest : Math.max(highest, state.getNumber());
             }
             assertThat(stored("of-w1").getStatus().getStateValue()).isEqualTo(highest);
         }

@@ -371,7 +371,9 @@ final class Invariants {
             removedTasks.add(event.id());
             return;
         }
-        if (after.getStatus().getStateValue() < before.getStatus().getStateValue()) {
+        int reached = before.getStatus().getStateValue();
+        if (after.getStatus().getStateValue() < reached
+                || (reached > TaskState.RUNNING_VALUE && after.getStatus().getStateValue() != reached)) {
             throw verdict.broken(
                     BACKWARD,
                     "task " + event.id() + " was " + before.getStatus().getState() + " and is "

@@ -1,5 +1,6 @@
 package io.skep.simulation;
 
+import io.skep.store.Event;
 import io.skep.control.ControlLoop;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
@@ -29,6 +30,7 @@ import java.util.function.BiConsumer;
  */
 final class Leaks {
     private static final String INVARIANT = "nothing leaks";
+    private static final String MEMORY = "a leader remembers what follows from the state";
     private static final int SPARE = 40;
 
     /** Collections of callers that wait, which are empty when nobody asks for anything. */
@@ -90,7 +92,7 @@ final class Leaks {
 
     /**
      * Holds what the leader remembers against what a new one would: all that a leader keeps beside the state follows
-     * from the state, so at rest both have the same.
+     * from the state, so at rest both have the same, and a new one finds nothing to do.
      */
     void checkMemory(String manager, Board.ManagerPart part) {
         List<ControlLoop> loops = new ArrayList<>();
@@ -106,29 +108,54 @@ final class Leaks {
             Transaction transaction = new Transaction(state, now);
             fresh.step(transaction, now, List.of());
             if (!transaction.isEmpty()) {
-                // It looks at all of the state anew and does a little more, so it has something else to remember.
-                continue;
+                Event<?> first = transaction.events().getFirst();
+                throw world.verdict()
+                        .broken(
+                                MEMORY,
+                                "a new leader would change " + first.kind() + " " + first.id() + ", and " + manager
+                                        + " does not: " + difference(first));
             }
-            Map<String, Integer> expected = sizes(fresh);
-            Map<String, Integer> found = sizes(loop);
-            for (String name : FOLLOWS_FROM_STATE.stream().sorted().toList()) {
-                int size = found.getOrDefault(name, 0);
-                int other = expected.getOrDefault(name, 0);
-                if (size != other) {
+            Map<String, List<String>> expected = memory(fresh);
+            Map<String, List<String>> found = memory(loop);
+            for (String name : new TreeSet<>(FOLLOWS_FROM_STATE)) {
+                List<String> has = found.getOrDefault(name, List.of());
+                List<String> other = expected.getOrDefault(name, List.of());
+                if (!has.equals(other)) {
                     throw world.verdict()
                             .broken(
-                                    "a leader remembers what follows from the state",
-                                    manager + " has " + size + " entries in " + name + ", and a new leader would have "
-                                            + other);
+                                    MEMORY,
+                                    manager + " has " + has + " in " + name + ", and a new leader would have " + other);
                 }
             }
         }
     }
 
-    private static Map<String, Integer> sizes(Object root) {
-        Map<String, Integer> sizes = new TreeMap<>();
-        walk(root, (name, value) -> sizes.merge(name, contentOf(value).size(), Integer::sum));
-        return sizes;
+    /** Returns the lines of an object's text that a change removes and adds. */
+    private static String difference(Event<?> event) {
+        if (event.before() == null || event.after() == null) {
+            return event.before() == null ? "it would create it" : "it would remove it";
+        }
+        List<String> before = String.valueOf(event.before()).lines().map(String::strip).toList();
+        List<String> after = String.valueOf(event.after()).lines().map(String::strip).toList();
+        return before.stream().filter(line -> !after.contains(line)).toList() + " to "
+                + after.stream().filter(line -> !before.contains(line)).toList();
+    }
+
+    /** Returns the sorted entries of the collections that follow from the state: their keys, and owners' names. */
+    private static Map<String, List<String>> memory(Object root) {
+        Map<String, List<String>> memory = new TreeMap<>();
+        walk(root, (name, value) -> {
+            if (FOLLOWS_FROM_STATE.contains(name)) {
+                List<String> entries = memory.computeIfAbsent(name, key -> new ArrayList<>());
+                if (value instanceof Map<?, ?> map) {
+                    map.forEach((key, held) -> entries.add(key + (held instanceof String owner ? "=" + owner : "")));
+                } else {
+                    contentOf(value).forEach(each -> entries.add(each.toString()));
+                }
+            }
+        });
+        memory.values().forEach(Collections::sort);
+        return memory;
     }
 
     private void require(String manager, String what, int count, int limit) {

@@ -1,9 +1,9 @@
 package io.skep.control;
 
-import io.skep.wire.Node;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Transaction;
+import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The waiting tasks of one version of a service form a group, which is placed together. A group is tried as soon as
  * it gets a task; what could not be placed says why in its status, and is tried again {@value #RETRY_DELAY_MILLIS} ms
- * after a node changed or a task took or let go of something, so that many such changes cost one try. Tasks that belong to a node
- * from the start (global services, attachments) only need its consent.
+ * after a node changed or a task took or let go of something, so that many such changes cost one try. Tasks that belong
+ * to a node from the start (global services, attachments) only need its consent.
  *
  * <p><b>What is decided</b> is what one gets by asking every node for every group, and taking the best of those that
  * agree: tests hold this class against that plain algorithm. <b>How</b> it is decided avoids to ask every node:

@@ -26,9 +26,9 @@ final class TaskReports {
     private final Map<String, String> shared = new HashMap<>();
 
     /**
-     * Takes over each status that is not behind the known one; a terminal state is final. Tasks that are gone are no error. A node that reports
-     * about another's task is not heard at all: the manager that took the report refuses such a one, unless the task
-     * moved in the same moment.
+     * Takes over each status that is not behind the known one; a terminal state is final. Tasks that are gone are no
+     * error. A node that reports about another's task is not heard at all: the manager that took the report refuses
+     * such a one, unless the task moved in the same moment.
      */
     CommandResult take(Transaction transaction, Instant now, ReportTaskStatus report) {
         Timestamp appliedAt = Times.timestamp(now);

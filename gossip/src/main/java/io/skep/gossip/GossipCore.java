@@ -118,18 +118,23 @@ public final class GossipCore {
 
     /** Asks all seeds while none of them is there: this node may be alone, or on the wrong side of a cut network. */
     private void seek() {
-        InetSocketAddress self = tables.membership().self().address;
+        Membership membership = tables.membership();
+        InetSocketAddress self = membership.self().address;
         List<InetSocketAddress> others =
                 seeds.stream().filter(seed -> !seed.equals(self)).toList();
-        boolean found =
-                tables.membership().nodes().stream().anyMatch(node -> node.present() && others.contains(node.address));
-        if (found || others.isEmpty()) {
+        List<InetSocketAddress> absent =
+                others.stream().filter(seed -> !membership.isPresent(seed)).toList();
+        if (absent.size() < others.size() || others.isEmpty()) {
+            // Both sides of a partition may have seeds. Only seeds look for each other then, to bound the traffic.
+            if (seeds.contains(self)) {
+                absent.forEach(seed -> membership.exchange(seed, true, () -> {}));
+            }
             patienceMillis = SEEK_MILLIS;
             seek.within(SEEK_MILLIS_MAX);
             return;
         }
         for (InetSocketAddress seed : others) {
-            tables.membership().exchange(seed, true, () -> {});
+            membership.exchange(seed, true, () -> {});
         }
         seek.within(patienceMillis);
         patienceMillis = Math.min(2 * patienceMillis, SEEK_MILLIS_MAX);

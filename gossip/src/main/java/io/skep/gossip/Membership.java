@@ -17,8 +17,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -48,6 +50,8 @@ final class Membership {
     private static final int REMEMBER_DEAD_MILLIS = 30_000;
     private static final int CONFIRMATIONS = 2;
     private static final int NODES_MAX = 10_000;
+    private static final int FAILED_MAX = 16;
+    private static final long RETRY_FAILED_MILLIS = 24 * 60 * 60 * 1000L;
 
     /** Fresh news waits this long for more of it, so that it goes in one datagram. */
     static final int FRESH_MILLIS = 10;
@@ -97,6 +101,10 @@ final class Membership {
     private final List<Node> toProbe = new ArrayList<>();
     private final Map<Long, Probe> probes = new HashMap<>();
     private final Broadcasts broadcasts = new Broadcasts();
+
+    /** Addresses of the nodes that were declared dead last, and when; the next to be retried comes first. */
+    private final SequencedMap<InetSocketAddress, Long> failed = new LinkedHashMap<>();
+
     private final Timers.Pulse gossip;
     private long sequence;
     private int health;
@@ -279,9 +287,26 @@ final class Membership {
         for (Node node : some(1, other -> other.state == State.ALIVE)) {
             exchange(node.address, false, () -> {});
         }
+        retryFailed();
         int others = nodes.size();
         int scale = others <= 32 ? 1 : (int) Math.ceil(Math.log(others) / Math.log(2) - 5) + 1;
         timers.after((long) scale * EXCHANGE_MILLIS, this::exchange);
+    }
+
+    /** Tries one node that was declared dead: it may be behind a partition that has healed, with no seed to ask. */
+    private void retryFailed() {
+        failed.entrySet()
+                .removeIf(each -> isPresent(each.getKey()) || timers.now() - each.getValue() > RETRY_FAILED_MILLIS);
+        Map.Entry<InetSocketAddress, Long> next = failed.pollFirstEntry();
+        if (next != null && !leaving) {
+            failed.put(next.getKey(), next.getValue());
+            exchange(next.getKey(), true, () -> {});
+        }
+    }
+
+    /** Returns whether a node with that address takes part. */
+    boolean isPresent(InetSocketAddress address) {
+        return nodes.values().stream().anyMatch(node -> node.present() && node.address.equals(address));
     }
 
     private void gossip() {
@@ -477,6 +502,14 @@ final class Membership {
         node.incarnation = dead.incarnation();
         node.become(dead.from().equals(dead.node()) ? State.LEFT : State.DEAD, timers.now());
         tell(node.name, dead);
+        if (node.state == State.DEAD) {
+            failed.putLast(node.address, timers.now());
+            if (failed.size() > FAILED_MAX) {
+                failed.pollFirstEntry();
+            }
+        } else {
+            failed.remove(node.address);
+        }
         if (node != self) {
             above.left(node);
         }

@@ -512,6 +512,18 @@ final class Tables implements Membership.Above {
             correct(network, place, before, event);
             return;
         }
+        if (before != null
+                && before.owner().equals(self)
+                && !before.deleted()
+                && timers.now() < startedMillis + RECLAIM_MILLIS) {
+            // After an address change this node has a new name and a new clock: its entries must outrank the old ones.
+            if (event.getLTime() >= before.time()) {
+                Held again = new Held(++tableClock, self, before.value());
+                network.entries.put(place, again);
+                news(network, place, again);
+            }
+            return;
+        }
         Peer owner = peers.get(event.getNodeName());
         if (owner == null || !owner.takesPart(network.id)) {
             if (owner != null && owner.presence == Presence.ACTIVE) {

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -376,6 +377,44 @@ class GossipSimulationTest {
             world.run(10);
         }
         world.run(Long.getLong("skep.soak.spreadMillis", 1000));
+
+        assertThat(world.wrong()).isEmpty();
+    }
+
+    /** Five managers, two of them on one side: each node has a seed that answers, and has never met the other side. */
+    @Test
+    void sidesThatBothHaveSeedsMerge() {
+        World world = new World(1);
+        world.cut = true;
+        List<InetSocketAddress> managers =
+                IntStream.range(0, 5).mapToObj(World::address).toList();
+        for (int i = 0; i < 8; i++) {
+            Host host = world.start(i, null);
+            host.act(() -> host.core.seeds(managers));
+        }
+        world.run(120_000);
+        assertThat(world.wrong()).isNotEmpty();
+
+        world.cut = false;
+        world.run(45_000);
+
+        assertThat(world.wrong()).isEmpty();
+    }
+
+    @Test
+    void aNodeThatWasCutOffComesBackWhileAllSeedsAreDown() {
+        World world = new World(1);
+        for (int address : List.of(0, 2, 4, 6, 7)) {
+            world.start(address, null);
+        }
+        world.settle();
+        world.cut = true;
+        world.living().subList(0, 3).forEach(Host::die);
+        world.run(300_000);
+        assertThat(world.wrong()).isNotEmpty();
+
+        world.cut = false;
+        world.run(SETTLE_MILLIS_MAX + 5000);
 
         assertThat(world.wrong()).isEmpty();
     }

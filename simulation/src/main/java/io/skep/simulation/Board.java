@@ -25,6 +25,7 @@ import io.skep.wire.PluginDescription;
 import io.skep.wire.Resources;
 import io.skep.wire.SessionMessage;
 import io.skep.wire.Task;
+import io.skep.wire.WeightedPeer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,9 @@ final class Board {
     String nodeId;
 
     int joins;
+    /** The managers that it was last told of, which a daemon stores for gossip after a restart. */
+    private List<Peer> seeds = List.of();
+
     private @Nullable LogDisk disk;
     private @Nullable ManagerPart manager;
     private @Nullable AgentPart agent;
@@ -209,7 +213,7 @@ final class Board {
                     this,
                     new AgentPorts(serial, process.ticker(), random, this::open));
             GossipRules gossip = world.gossip();
-            talker = gossip == null ? null : gossip.start(process);
+            talker = gossip == null ? null : gossip.talker(process);
         }
 
         private ManagerTransport.Connection open(String address) {
@@ -224,6 +228,9 @@ final class Board {
 
         void start() {
             process.run(core::start);
+            if (talker != null && !seeds.isEmpty()) {
+                talker.managers(seeds);
+            }
         }
 
         @Override
@@ -234,7 +241,10 @@ final class Board {
         @Override
         public void message(SessionMessage message) {
             if (talker != null && message.getManagersCount() > 0) {
-                talker.managers(message.getManagersList());
+                seeds = message.getManagersList().stream()
+                        .map(WeightedPeer::getPeer)
+                        .toList();
+                talker.managers(seeds);
             }
             if (message.hasNode()) {
                 NodeRole role = message.getNode().getRole();
@@ -438,6 +448,7 @@ final class Board {
             agent = null;
         }
         disk = null;
+        seeds = List.of();
         nodeId = null;
         hasManagerCertificate = false;
     }

@@ -5,8 +5,8 @@ import io.skep.gossip.Gossip;
 import io.skep.gossip.GossipCore;
 import io.skep.gossip.Transport;
 import io.skep.wire.NetworkAttachment;
+import io.skep.wire.Peer;
 import io.skep.wire.Task;
-import io.skep.wire.WeightedPeer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -51,12 +51,9 @@ final class GossipRules {
         this.random = random;
     }
 
-    /** Starts what a daemon tells others, for as long as its process lives. */
-    Talker start(SimulatedProcess process) {
-        Talker made = new Talker(process, "g" + names++);
-        talkers.put(made.address, made);
-        made.act(() -> made.core.start(made.nowMillis()));
-        return made;
+    /** Prepares what a daemon tells others: from when it first knows the managers, for as long as it lives. */
+    Talker talker(SimulatedProcess process) {
+        return new Talker(process, "g" + names++);
     }
 
     /** Waits until all agree. */
@@ -163,9 +160,12 @@ final class GossipRules {
                             }));
         }
 
-        void managers(List<WeightedPeer> managers) {
+        void managers(List<Peer> managers) {
+            if (talkers.put(address, this) != this) {
+                act(() -> core.start(nowMillis()));
+            }
             List<InetSocketAddress> seeds = managers.stream()
-                    .map(each -> each.getPeer().getAddr())
+                    .map(Peer::getAddr)
                     .map(each -> address(each.substring(0, each.lastIndexOf(':'))))
                     .toList();
             act(() -> core.seeds(seeds));

@@ -1,8 +1,8 @@
 package io.skep.simulation;
 
-import io.skep.store.Event;
 import io.skep.control.ControlLoop;
 import io.skep.store.ClusterState;
+import io.skep.store.Event;
 import io.skep.store.Transaction;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -135,8 +135,10 @@ final class Leaks {
         if (event.before() == null || event.after() == null) {
             return event.before() == null ? "it would create it" : "it would remove it";
         }
-        List<String> before = String.valueOf(event.before()).lines().map(String::strip).toList();
-        List<String> after = String.valueOf(event.after()).lines().map(String::strip).toList();
+        List<String> before =
+                String.valueOf(event.before()).lines().map(String::strip).toList();
+        List<String> after =
+                String.valueOf(event.after()).lines().map(String::strip).toList();
         return before.stream().filter(line -> !after.contains(line)).toList() + " to "
                 + after.stream().filter(line -> !before.contains(line)).toList();
     }

@@ -5,7 +5,9 @@ import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.SandboxEndpoint;
+import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Subnet;
+import io.skep.network.names.DnsServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -14,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * The files that tell a container its names and those of others: hosts, hostname and resolv.conf, in its folder and
@@ -22,10 +25,6 @@ import java.util.Set;
 public final class NetworkFiles {
     /** The name server in the container's own namespace. */
     static final String OWN_SERVER = "127.0.0.11";
-
-    private static final Path HOST_RESOLVER = Path.of("/etc/resolv.conf");
-    /** What systemd's resolver asks, where the host's file names only the resolver itself. */
-    private static final Path SYSTEMD_RESOLVER = Path.of("/run/systemd/resolve/resolv.conf");
 
     private static final List<String> PUBLIC_SERVERS = List.of("8.8.8.8", "8.8.4.4");
     private static final String LOCAL = """
@@ -39,8 +38,14 @@ public final class NetworkFiles {
 
     private final ContainerRecords containers;
     private final NetworkSettings settings;
+    private final HostResolver hostResolver;
 
     public NetworkFiles(ContainerRecords containers, NetworkSettings settings) {
+        this(containers, settings, HostResolver.SYSTEM);
+    }
+
+    NetworkFiles(ContainerRecords containers, NetworkSettings settings, HostResolver hostResolver) {
+        this.hostResolver = hostResolver;
         this.containers = containers;
         this.settings = settings;
     }
@@ -85,7 +90,7 @@ public final class NetworkFiles {
         }
     }
 
-    private static boolean isLoopback(String server) {
+    static boolean isLoopback(String server) {
         try {
             int zone = server.indexOf('%');
             return Subnet.address(zone < 0 ? server : server.substring(0, zone)).isLoopbackAddress();
@@ -94,35 +99,30 @@ public final class NetworkFiles {
         }
     }
 
-    /** Returns what the host asks, without what is only to be reached in the host itself. */
     static Resolver ofHost() throws IOException {
-        Resolver host = read(HOST_RESOLVER);
-        if (host.servers().stream().allMatch(NetworkFiles::isLoopback) && Files.exists(SYSTEMD_RESOLVER)) {
-            host = new Resolver(read(SYSTEMD_RESOLVER).servers(), host.search(), host.options());
-        }
-        return host;
+        return HostResolver.SYSTEM.uplink();
     }
 
-    /** Returns the name servers that the host asks, as far as their addresses can be read. */
+    /** Returns the host's DNS servers, those behind a local stub rather than the stub. */
     public static List<InetAddress> nameServersOfHost() throws IOException {
-        List<InetAddress> servers = new ArrayList<>();
-        for (String server : ofHost().servers()) {
-            try {
-                servers.add(InetAddress.ofLiteral(server));
-            } catch (IllegalArgumentException e) {
-                // The others may be better.
-            }
-        }
-        return servers;
+        return HostResolver.addresses(HostResolver.SYSTEM.uplink().servers());
     }
 
-    private static Resolver read(Path file) throws IOException {
-        return Resolver.parse(Files.exists(file) ? Files.readAllLines(file) : List.of());
+    /**
+     * Returns the servers that a container's embedded DNS server forwards to. Those given for the container are reached
+     * from its namespace, all others from the host's.
+     */
+    Supplier<List<DnsServer.Upstream>> upstreams(
+            List<String> given, NetworkNamespace container, NetworkNamespace host) {
+        NetworkNamespace from = given.isEmpty() ? host : container;
+        List<String> fixed = given.isEmpty() ? settings.dns() : given;
+        return () -> (fixed.isEmpty() ? hostResolver.localServers() : HostResolver.addresses(fixed))
+                .stream().map(server -> new DnsServer.Upstream(server, from)).toList();
     }
 
     /** Returns what a container resolves names with: what it was asked for, the engine's defaults, the host's. */
     Resolver resolver(HostConfig host) throws IOException {
-        Resolver ofHost = ofHost();
+        Resolver ofHost = host.getNetworkMode().equals("host") ? hostResolver.local() : hostResolver.uplink();
         List<String> servers = first(host.getDnsList(), settings.dns(), ofHost.servers());
         List<String> search = first(host.getDnsSearchList(), settings.dnsSearch(), ofHost.search());
         List<String> options = first(host.getDnsOptionsList(), settings.dnsOptions(), ofHost.options());

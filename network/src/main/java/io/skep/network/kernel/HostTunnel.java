@@ -7,7 +7,11 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -29,17 +33,20 @@ public final class HostTunnel implements AutoCloseable {
     private static final int RULE_PRIORITY = 6;
     private static final int RULE_MARK = 10;
     private static final int RULE_TABLE = 15;
+    private static final int RULE_PROTOCOL = 21;
+
+    private static final int ANY_PROTOCOL = 0;
+    private static final int GET_ROUTE = 26;
+    private static final int ROUTE_HEADER_BYTES = 12;
     private static final int TO_TABLE = 1;
     private static final int ROUTE_TABLE = 15;
     private static final int ON_LINK = 4;
 
     private final Netlink netlink;
-    private final String name;
     private final int index;
 
-    private HostTunnel(Netlink netlink, String name, int index) {
+    private HostTunnel(Netlink netlink, int index) {
         this.netlink = netlink;
-        this.name = name;
         this.index = index;
     }
 
@@ -55,8 +62,20 @@ public final class HostTunnel implements AutoCloseable {
      */
     public record Kind(int identifier, int port, String hardware, Subnet address, int mtu, boolean six) {}
 
-    /** Makes the tunnel unless it is there. */
-    public static HostTunnel open(NetworkNamespace host, String name, Kind kind) throws IOException {
+    /**
+     * A default route for packets with a firewall mark.
+     *
+     * @param mark also the number of the routing table, which nothing else uses
+     */
+    public record MarkedRoute(int mark, String link, InetAddress gateway) {}
+
+    /**
+     * Creates the tunnel, or restores what is missing of it.
+     *
+     * @param addresses all of this host in it, including that of the kind
+     */
+    public static HostTunnel open(NetworkNamespace host, String name, Kind kind, List<Subnet> addresses)
+            throws IOException {
         return host.run(() -> {
             Netlink netlink = Netlink.open();
             boolean done = false;
@@ -75,11 +94,14 @@ public final class HostTunnel implements AutoCloseable {
                 // Clients on this host may use 127.0.0.1.
                 set("ipv4/conf/" + name + "/route_localnet", "1");
                 set("ipv6/conf/" + name + "/disable_ipv6", "1");
-                netlink.addAddress(index, kind.address());
                 netlink.up(index);
+                for (Subnet address : addresses) {
+                    netlink.addAddress(index, address);
+                    netlink.restorePrefixRoute(index, address);
+                }
                 netlink.alias(index, kind.toString());
                 done = true;
-                return new HostTunnel(netlink, name, index);
+                return new HostTunnel(netlink, index);
             } finally {
                 if (!done) {
                     netlink.close();
@@ -124,6 +146,23 @@ public final class HostTunnel implements AutoCloseable {
     /** Names what the tunnel was told otherwise, or not at all. */
     public void compare(Differences differences, String where, Set<Tunnels.Peer> wanted) throws IOException {
         Tunnels.compare(differences, where, netlink, index, wanted);
+    }
+
+    /** Deletes all neighbour and forwarding entries except those of these peers. */
+    public void removeOthers(Set<Tunnels.Peer> kept) throws IOException {
+        Tunnels.Known known = Tunnels.known(netlink, index);
+        Set<InetAddress> addresses = new HashSet<>(known.addresses().keySet());
+        Map<String, InetAddress> ends = new HashMap<>(known.ends());
+        for (Tunnels.Peer peer : kept) {
+            addresses.remove(peer.address());
+            ends.remove(peer.hardware());
+        }
+        for (InetAddress address : addresses) {
+            remove(address);
+        }
+        for (Map.Entry<String, InetAddress> end : ends.entrySet()) {
+            removeHost(end.getKey(), end.getValue());
+        }
     }
 
     /** Tells where another host is. */
@@ -177,41 +216,70 @@ public final class HostTunnel implements AutoCloseable {
     }
 
     /**
-     * Sends to one host what has a mark and comes from a link, whatever its destination is.
+     * Adds a route, and the rule that selects it for marked packets from one link.
      *
-     * @param mark also the number of a table of routes, which nobody else uses
-     * @param gateway an address that the tunnel knows behind that host
-     * @param place of the rule among those of this host
+     * @param place priority of the rule
      */
-    public void routeMarked(int mark, String from, InetAddress gateway, int place) throws IOException {
+    public void routeMarked(MarkedRoute route, String from, int place) throws IOException {
+        int mark = route.mark();
         netlink.change(
-                route(Netlink.NEW_ROUTE, Netlink.CREATE | Tunnels.REPLACE, mark)
-                        .attribute(Netlink.ROUTE_GATEWAY, gateway.getAddress())
-                        .attribute(Netlink.ROUTE_LINK, index),
-                "add a route by " + name);
-        try {
-            netlink.change(
-                    rule(NEW_RULE, Netlink.CREATE | Netlink.EXCLUSIVE, mark, place)
-                            .attribute(RULE_FROM_LINK, from),
-                    "add a rule for routes by " + name);
-        } catch (LinuxException e) {
-            if (e.number() != LinuxException.EEXIST) {
-                throw e;
-            }
+                route(Netlink.NEW_ROUTE, Netlink.CREATE | Tunnels.REPLACE, mark, Netlink.ROUTE_PROTOCOL_KERNEL)
+                        .attribute(Netlink.ROUTE_GATEWAY, route.gateway().getAddress())
+                        .attribute(
+                                Netlink.ROUTE_LINK,
+                                netlink.require(route.link()).index()),
+                "add a route by " + route.link());
+        List<Integer> protocols = rules(place).getOrDefault(mark, List.of());
+        if (protocols.equals(List.of(Netlink.ROUTE_PROTOCOL_KERNEL))) {
+            return;
+        }
+        netlink.change(
+                rule(NEW_RULE, Netlink.CREATE, mark, place)
+                        .attribute(RULE_FROM_LINK, from)
+                        .attribute(RULE_PROTOCOL, new byte[] {Netlink.ROUTE_PROTOCOL_KERNEL}),
+                "add a rule for routes by " + route.link());
+        // Older versions set no protocol. The kernel deletes the oldest match, so there always is a rule.
+        for (int i = 0; i < protocols.size(); i++) {
+            forget(rule(DELETE_RULE, 0, mark, place));
         }
     }
 
     /** Takes back {@link #routeMarked}. */
     public void stopMarked(int mark, int place) throws IOException {
         forget(rule(DELETE_RULE, 0, mark, place));
-        forget(route(Netlink.DELETE_ROUTE, 0, mark));
+        forget(route(Netlink.DELETE_ROUTE, 0, mark, ANY_PROTOCOL));
     }
 
-    private static NetlinkMessage route(int type, int flags, int table) {
+    private static NetlinkMessage route(int type, int flags, int table, int protocol) {
         return new NetlinkMessage(type, Netlink.REQUEST | Netlink.ACKNOWLEDGE | flags)
-                .bytes(LinuxSockets.AF_INET, 0, 0, 0, 0, Netlink.ROUTE_PROTOCOL_BOOT, 0, Netlink.ROUTE_UNICAST)
+                .bytes(LinuxSockets.AF_INET, 0, 0, 0, 0, protocol, 0, Netlink.ROUTE_UNICAST)
                 .number(ON_LINK)
                 .attribute(ROUTE_TABLE, table);
+    }
+
+    /** Returns the IPv4 default gateway of each routing table that has one. */
+    public Map<Integer, InetAddress> gatewaysByTable() throws IOException {
+        Map<Integer, InetAddress> gateways = new HashMap<>();
+        NetlinkMessage message = new NetlinkMessage(GET_ROUTE, Netlink.REQUEST | Netlink.DUMP)
+                .bytes(LinuxSockets.AF_INET, 0, 0, 0, 0, 0, 0, 0)
+                .number(0);
+        for (ByteBuffer each : netlink.dump(message, Netlink.NEW_ROUTE)) {
+            boolean isDefault = each.get(each.position() + 1) == 0;
+            each.position(each.position() + ROUTE_HEADER_BYTES);
+            int table = 0;
+            InetAddress gateway = null;
+            for (Netlink.Attribute attribute : Netlink.attributes(each)) {
+                switch (attribute.type()) {
+                    case ROUTE_TABLE -> table = attribute.value().getInt();
+                    case Netlink.ROUTE_GATEWAY -> gateway = Netlink.address(attribute.bytes());
+                    default -> {}
+                }
+            }
+            if (isDefault && gateway != null) {
+                gateways.put(table, gateway);
+            }
+        }
+        return gateways;
     }
 
     private static NetlinkMessage rule(int type, int flags, int mark, int place) {
@@ -225,7 +293,12 @@ public final class HostTunnel implements AutoCloseable {
 
     /** Returns the marks that have a rule at that place. */
     public Set<Integer> marks(int place) throws IOException {
-        Set<Integer> marks = new HashSet<>();
+        return new HashSet<>(rules(place).keySet());
+    }
+
+    /** Returns the protocol of each rule with that priority, by mark. */
+    private Map<Integer, List<Integer>> rules(int place) throws IOException {
+        Map<Integer, List<Integer>> marks = new HashMap<>();
         NetlinkMessage message = new NetlinkMessage(GET_RULE, Netlink.REQUEST | Netlink.DUMP)
                 .bytes(LinuxSockets.AF_INET, 0, 0, 0, 0, 0, 0, 0)
                 .number(0);
@@ -233,15 +306,17 @@ public final class HostTunnel implements AutoCloseable {
             each.position(each.position() + RULE_HEADER_BYTES);
             int mark = 0;
             int found = 0;
+            int protocol = ANY_PROTOCOL;
             for (Netlink.Attribute attribute : Netlink.attributes(each)) {
                 switch (attribute.type()) {
                     case RULE_MARK -> mark = attribute.value().getInt();
+                    case RULE_PROTOCOL -> protocol = attribute.value().get();
                     case RULE_PRIORITY -> found = attribute.value().getInt();
                     default -> {}
                 }
             }
             if (found == place) {
-                marks.add(mark);
+                marks.computeIfAbsent(mark, _ -> new ArrayList<>()).add(protocol);
             }
         }
         return marks;

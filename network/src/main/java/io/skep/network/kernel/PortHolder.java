@@ -33,7 +33,7 @@ public final class PortHolder {
     public static Optional<String> find(String protocol, InetSocketAddress wanted) throws IOException {
         Set<String> sockets = new HashSet<>();
         for (String table : List.of(protocol, protocol + "6")) {
-            Path file = PROCESSES.resolve("self/net").resolve(table);
+            Path file = PROCESSES.resolve("thread-self/net").resolve(table);
             for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
                 String[] words = line.strip().split("\\s+", -1);
                 if (words.length > INODE && isAt(words[LOCAL_ADDRESS], wanted)) {

@@ -161,10 +161,20 @@ public final class PortReservations {
         throw new PortTakenException("all ports from " + range[0] + " to " + range[1] + " are in use", true);
     }
 
+    /** Whether a port could be held now. Unlike a failed {@link #hold}, this searches no processes. */
+    public boolean isFree(String protocol, InetSocketAddress address) {
+        try {
+            hold(protocol, address).close();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /** Returns who has a port, as the end of a sentence. */
-    private static String holder(String protocol, List<InetAddress> addresses, int port) throws IOException {
+    private String holder(String protocol, List<InetAddress> addresses, int port) throws IOException {
         for (InetAddress address : addresses) {
-            Optional<String> holder = PortHolder.find(protocol, new InetSocketAddress(address, port));
+            Optional<String> holder = host.run(() -> PortHolder.find(protocol, new InetSocketAddress(address, port)));
             if (holder.isPresent()) {
                 String own = port == NAMES_PORT ? "skepd itself, which answers for names (lan-domain), or " : "";
                 return " by " + (holder.get().equals(PortHolder.OWN) ? own : "") + holder.get();

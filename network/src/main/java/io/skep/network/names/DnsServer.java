@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,16 +50,27 @@ public final class DnsServer implements AutoCloseable {
     private final NetworkNamespace container;
     private final DnsListener listener;
 
+    public DnsServer(
+            NetworkNamespace container,
+            Names names,
+            List<Upstream> upstreams,
+            boolean singleLabelsEndHere,
+            ExecutorService executor)
+            throws IOException {
+        this(container, names, () -> upstreams, singleLabelsEndHere, executor);
+    }
+
     /**
      * Starts a server.
      *
+     * @param upstreams called for each query that is forwarded
      * @param singleLabelsEndHere whether a name without a dot that is not known here is asked of nobody else
      * @param executor virtual threads
      */
     public DnsServer(
             NetworkNamespace container,
             Names names,
-            List<Upstream> upstreams,
+            Supplier<List<Upstream>> upstreams,
             boolean singleLabelsEndHere,
             ExecutorService executor)
             throws IOException {
@@ -113,17 +125,14 @@ public final class DnsServer implements AutoCloseable {
 
     private static final class OfContainer implements DnsListener.Answers {
         private final Names names;
-        private final List<DnsForwarder.Server> upstreams;
+        private final Supplier<List<Upstream>> upstreams;
         private final boolean singleLabelsEndHere;
         private final SecureRandom random = new SecureRandom();
         private final DnsForwarder forwarder = new DnsForwarder();
 
-        OfContainer(Names names, List<Upstream> upstreams, boolean singleLabelsEndHere) {
+        OfContainer(Names names, Supplier<List<Upstream>> upstreams, boolean singleLabelsEndHere) {
             this.names = names;
-            this.upstreams = upstreams.stream()
-                    .limit(UPSTREAMS_MAX)
-                    .map(each -> DnsForwarder.Server.of(each.address(), each.namespace()))
-                    .toList();
+            this.upstreams = upstreams;
             this.singleLabelsEndHere = singleLabelsEndHere;
         }
 
@@ -158,7 +167,11 @@ public final class DnsServer implements AutoCloseable {
 
         @Override
         public byte[] ask(DnsQuestion question, InetAddress client, boolean datagram) {
-            return forwarder.ask(upstreams, question, datagram);
+            List<DnsForwarder.Server> servers = upstreams.get().stream()
+                    .limit(UPSTREAMS_MAX)
+                    .map(each -> DnsForwarder.Server.of(each.address(), each.namespace()))
+                    .toList();
+            return forwarder.ask(servers, question, datagram);
         }
     }
 

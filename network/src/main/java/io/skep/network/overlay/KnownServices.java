@@ -34,6 +34,8 @@ final class KnownServices {
      */
     private final Set<String> skepNodes = new HashSet<>();
 
+    private Map<String, Gossip.Member> members = Map.of();
+
     /** Hosts of others that do not answer at the moment. */
     private Set<InetAddress> silent = Set.of();
 
@@ -147,6 +149,7 @@ final class KnownServices {
     // ---- published ports
 
     void members(Map<String, Gossip.Member> byName, @Nullable JoinedNetwork ingress) {
+        members = Map.copyOf(byName);
         byName.values().stream()
                 .filter(Gossip.Member::skep)
                 .map(Gossip.Member::name)
@@ -158,10 +161,12 @@ final class KnownServices {
 
     /** Other nodes, or the places of their containers in the ingress network, are known better than before. */
     void peersChanged(JoinedNetwork ingress) {
-        Set<InetAddress> ends = new HashSet<>();
+        Map<InetAddress, InetAddress> ends = new HashMap<>();
         for (Told<PeerRecord> peer : ingress.peers.values()) {
             if (runsSkep(peer)) {
-                NetworkNames.address(peer.value().getTunnelEndpointIp()).ifPresent(ends::add);
+                Gossip.Member member = members.get(peer.owner());
+                NetworkNames.address(peer.value().getTunnelEndpointIp())
+                        .ifPresent(end -> ends.put(end, member == null ? end : member.address()));
             }
         }
         services.peers(ends);
@@ -202,7 +207,8 @@ final class KnownServices {
                     Subnet.address(requireNonNull(behind.get(endpoint)).getEndpointIp());
             tasks.put(address, new ServiceNetwork.Task(address, ready.contains(endpoint), at));
         });
-        services.publish(serviceId, ports(behind.values().iterator().next()), tasks.values());
+        EndpointRecord any = behind.values().iterator().next();
+        services.publish(serviceId, any.getServiceName(), ports(any), tasks.values());
     }
 
     /** Returns where a task is, or nothing until it is known how it is reached. */

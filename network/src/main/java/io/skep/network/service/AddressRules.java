@@ -5,6 +5,8 @@ import io.skep.network.kernel.Subnet;
 import io.skep.network.service.ServiceNetwork.Port;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * A change of one service replaces its chain's only rule. Only the first packet of a connection comes by, so the others
  * go where they went.
+ *
+ * <p>All tasks with published ports share the ingress network, whatever stack they belong to. So that link carries only
+ * ICMP and inbound connections to the targets of published ports.
  */
 final class AddressRules {
     static final String TABLE = "skep_services";
@@ -46,7 +51,19 @@ final class AddressRules {
     private static final int DELETE_ELEMENT = SUBSYSTEM << 8 | 14;
 
     private static final int HOOK_PREROUTING = 0;
+    private static final int HOOK_INPUT = 1;
     private static final int HOOK_OUTPUT = 3;
+    private static final int PRIORITY_FILTER = 0;
+    private static final int DROP = 0;
+    private static final int ACCEPT = 1;
+    private static final int META_INPUT_LINK = 6;
+    private static final int META_OUTPUT_LINK = 7;
+    private static final int LINK_NAME_BYTES = 16;
+    private static final int CONNECTION_STATE = 0;
+    private static final int ESTABLISHED_OR_RELATED = 2 | 4;
+    private static final int NOT_EQUAL = 1;
+    private static final int ICMP = 1;
+    private static final int ICMP_IPV6 = 58;
     private static final int PRIORITY_DESTINATION = -100;
     private static final int MAP = 8;
     private static final int MAP_WITHOUT_NAME = 1 | 2 | MAP;
@@ -83,6 +100,9 @@ final class AddressRules {
         }
     }
 
+    /** A container's link in the ingress network, and its IPv4 address there. */
+    record IngressLink(String name, InetAddress address) {}
+
     private final NetfilterRequest request = new NetfilterRequest();
     private final Family family;
     private int maps;
@@ -94,12 +114,12 @@ final class AddressRules {
     }
 
     /**
-     * Makes the table, whatever was there, and lets published ports at one address lead to those that the container
-     * has, as other nodes send to the published ones.
+     * Makes the table, whatever was there, and lets published ports in the ingress network lead to those that the
+     * container has, as other nodes send to the published ones.
      *
-     * @param ingress nothing when there are no ports
+     * @param ingress nothing when the container is not in that network
      */
-    AddressRules begin(@Nullable InetAddress ingress, List<Port> ports) {
+    AddressRules begin(@Nullable IngressLink ingress, List<Port> ports) {
         // Made first, so that it can be deleted even if it is not there.
         message(NEW_TABLE, NetfilterRequest.CREATE).text(1, TABLE);
         message(DELETE_TABLE, 0).text(1, TABLE);
@@ -121,10 +141,49 @@ final class AddressRules {
             payload(NETWORK_HEADER, family.destination, family.bytes);
             lookup(SERVICES, 0, TO_VERDICT);
         });
-        if (ingress != null && !ports.isEmpty()) {
-            redirect(ingress, ports);
+        if (ingress != null) {
+            isolate("ingress-in", HOOK_INPUT, META_INPUT_LINK, ingress.name(), ports);
+            isolate("ingress-out", HOOK_OUTPUT, META_OUTPUT_LINK, ingress.name(), List.of());
+            if (!ports.isEmpty()) {
+                redirect(ingress.address(), ports);
+            }
         }
         return this;
+    }
+
+    /** Drops new connections on a link, except ICMP and those to the targets of these ports. */
+    private void isolate(String chain, int hook, int linkKey, String link, List<Port> open) {
+        hook(chain, hook, "filter", PRIORITY_FILTER);
+        rule(chain, () -> {
+            meta(linkKey);
+            differs(Arrays.copyOf(link.getBytes(StandardCharsets.UTF_8), LINK_NAME_BYTES));
+            verdict(ACCEPT);
+        });
+        rule(chain, () -> {
+            expression("ct", () -> request.number(1, REGISTER).number(2, CONNECTION_STATE));
+            expression("bitwise", () -> {
+                request.number(1, REGISTER).number(2, REGISTER).number(3, Integer.BYTES);
+                value(4, NetfilterRequest.ofHost(ESTABLISHED_OR_RELATED));
+                value(5, new byte[Integer.BYTES]);
+            });
+            differs(new byte[Integer.BYTES]);
+            verdict(ACCEPT);
+        });
+        rule(chain, () -> {
+            meta(META_PROTOCOL);
+            equal((byte) (family == Family.IPV4 ? ICMP : ICMP_IPV6));
+            verdict(ACCEPT);
+        });
+        for (Port port : open) {
+            rule(chain, () -> {
+                meta(META_PROTOCOL);
+                equal((byte) protocol(port.protocol()));
+                payload(TRANSPORT_HEADER, DESTINATION_PORT, 2);
+                equal((byte) (port.target() >> 8), (byte) port.target());
+                verdict(ACCEPT);
+            });
+        }
+        rule(chain, () -> verdict(DROP));
     }
 
     /** Returns whether there is a table, whoever made it. */
@@ -156,7 +215,7 @@ final class AddressRules {
             rule(PREROUTING, () -> {
                 payload(NETWORK_HEADER, family.destination, family.bytes);
                 equal(address.getAddress());
-                expression("meta", () -> request.number(1, REGISTER).number(2, META_PROTOCOL));
+                meta(META_PROTOCOL);
                 equal((byte) protocol(port.protocol()));
                 payload(TRANSPORT_HEADER, DESTINATION_PORT, 2);
                 equal((byte) (port.published() >> 8), (byte) port.published());
@@ -207,7 +266,7 @@ final class AddressRules {
         }
         if (backends.isEmpty()) {
             rule(chain, () -> {
-                expression("meta", () -> request.number(1, REGISTER).number(2, META_PROTOCOL));
+                meta(META_PROTOCOL);
                 equal((byte) TCP);
                 expression("reject", () -> request.number(1, 1).bytes(2, new byte[1]));
             });
@@ -286,11 +345,15 @@ final class AddressRules {
     }
 
     private void hook(String chain, int hook) {
+        hook(chain, hook, "nat", PRIORITY_DESTINATION);
+    }
+
+    private void hook(String chain, int hook, String type, int priority) {
         message(NEW_CHAIN, NetfilterRequest.CREATE)
                 .text(1, TABLE)
                 .text(3, chain)
-                .nest(4, () -> request.number(1, hook).number(2, PRIORITY_DESTINATION))
-                .text(7, "nat");
+                .nest(4, () -> request.number(1, hook).number(2, priority))
+                .text(7, type);
     }
 
     private void rule(String chain, Runnable expressions) {
@@ -315,6 +378,21 @@ final class AddressRules {
 
     private void equal(byte... value) {
         expression("cmp", () -> request.number(1, REGISTER).number(2, 0).nest(3, () -> request.bytes(1, value)));
+    }
+
+    private void differs(byte[] value) {
+        expression(
+                "cmp", () -> request.number(1, REGISTER).number(2, NOT_EQUAL).nest(3, () -> request.bytes(1, value)));
+    }
+
+    private void meta(int key) {
+        expression("meta", () -> request.number(1, REGISTER).number(2, key));
+    }
+
+    private void verdict(int code) {
+        expression(
+                "immediate",
+                () -> request.number(1, TO_VERDICT).nest(2, () -> request.nest(2, () -> request.number(1, code))));
     }
 
     private void lookup(String map, int id, int to) {

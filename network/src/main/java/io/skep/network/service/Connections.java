@@ -3,12 +3,15 @@ package io.skep.network.service;
 import io.skep.linux.LinuxException;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,11 @@ final class Connections {
     private static final int SOURCE = 1;
     private static final int DESTINATION = 2;
     private static final int IPV6_ENDS = 2;
+    private static final int PROTOCOL = 2;
+    private static final int PROTOCOL_NUMBER = 1;
+    private static final int DESTINATION_PORT = 3;
+    private static final int UDP = 17;
+    private static final int DESTINATION_NAT = 1 << 5;
 
     /**
      * Those to one address that went to another.
@@ -48,14 +56,47 @@ final class Connections {
         if (kinds.isEmpty()) {
             return;
         }
-        List<ByteBuffer> found = new ArrayList<>();
         int family =
                 kinds.iterator().next().went().getAddress().length == 4 ? NetfilterRequest.IPV4 : NetfilterRequest.IPV6;
+        end(socket, family, connection -> kinds.stream().anyMatch(kind -> is(kind, connection)));
+    }
+
+    /** Ends the UDP flows to some ports of some addresses. */
+    static void endUdp(
+            NetfilterSocket socket, Predicate<InetAddress> addresses, Set<Integer> ports, boolean untranslatedOnly)
+            throws IOException {
+        for (int family : new int[] {NetfilterRequest.IPV4, NetfilterRequest.IPV6}) {
+            int type = family == NetfilterRequest.IPV4 ? DESTINATION : DESTINATION + IPV6_ENDS;
+            end(socket, family, flow -> {
+                ByteBuffer protocol = nested(flow, ORIGINAL, PROTOCOL, PROTOCOL_NUMBER);
+                ByteBuffer port = nested(flow, ORIGINAL, PROTOCOL, DESTINATION_PORT);
+                ByteBuffer address = nested(flow, ORIGINAL, ADDRESSES, type);
+                return protocol != null
+                        && port != null
+                        && address != null
+                        && protocol.get() == UDP
+                        && ports.contains(port.order(ByteOrder.BIG_ENDIAN).getShort() & 0xffff)
+                        && !(untranslatedOnly && hasStatus(flow, DESTINATION_NAT))
+                        && addresses.test(address(address));
+            });
+        }
+    }
+
+    private static InetAddress address(ByteBuffer value) {
+        try {
+            return InetAddress.getByAddress(bytes(value));
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException("conntrack lists an address of an invalid length", e);
+        }
+    }
+
+    private static void end(NetfilterSocket socket, int family, Predicate<ByteBuffer> which) throws IOException {
+        List<ByteBuffer> found = new ArrayList<>();
         NetfilterRequest all = new NetfilterRequest().message(GET, NetfilterRequest.DUMP, family, 0);
         socket.exchange(all, 0, answer -> {
             // Behind the family, a version and a resource.
             answer.position(answer.position() + 4);
-            if (kinds.stream().anyMatch(kind -> is(kind, answer))) {
+            if (which.test(answer)) {
                 found.add(answer);
             }
         });
@@ -79,7 +120,8 @@ final class Connections {
     }
 
     private static boolean is(Translated kind, ByteBuffer connection) {
-        if (!address(connection, REPLY, SOURCE, kind.went()) || (kind.unanswered() && isAnswered(connection))) {
+        if (!address(connection, REPLY, SOURCE, kind.went())
+                || (kind.unanswered() && hasStatus(connection, SEEN_REPLY))) {
             return false;
         }
         InetAddress to = kind.to();
@@ -88,17 +130,21 @@ final class Connections {
                 : address(connection, ORIGINAL, DESTINATION, to);
     }
 
-    private static boolean isAnswered(ByteBuffer connection) {
+    private static boolean hasStatus(ByteBuffer connection, int flag) {
         ByteBuffer status = attribute(connection, STATUS);
-        return status != null && (status.order(ByteOrder.BIG_ENDIAN).getInt() & SEEN_REPLY) != 0;
+        return status != null && (status.order(ByteOrder.BIG_ENDIAN).getInt() & flag) != 0;
     }
 
     private static boolean address(ByteBuffer connection, int direction, int end, InetAddress wanted) {
-        ByteBuffer tuple = attribute(connection, direction);
-        ByteBuffer addresses = tuple == null ? null : attribute(tuple, ADDRESSES);
         int type = wanted.getAddress().length == 4 ? end : end + IPV6_ENDS;
-        ByteBuffer address = addresses == null ? null : attribute(addresses, type);
+        ByteBuffer address = nested(connection, direction, ADDRESSES, type);
         return address != null && Arrays.equals(bytes(address), wanted.getAddress());
+    }
+
+    private static @Nullable ByteBuffer nested(ByteBuffer connection, int direction, int part, int type) {
+        ByteBuffer tuple = attribute(connection, direction);
+        ByteBuffer attributes = tuple == null ? null : attribute(tuple, part);
+        return attributes == null ? null : attribute(attributes, type);
     }
 
     private static byte[] bytes(ByteBuffer value) {

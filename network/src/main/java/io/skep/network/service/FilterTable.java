@@ -107,6 +107,11 @@ final class FilterTable {
         text.append(command).append(name).append(' ').append(what).append(rest).append('\n');
     }
 
+    /** Makes the next {@link #apply} write the whole table. */
+    void invalidate() {
+        there = false;
+    }
+
     void remove() throws IOException {
         there = false;
         var _ = Programs.run(namespace, "table " + name + "\ndelete table " + name + "\n", "nft", "-f", "-");

@@ -1,5 +1,6 @@
 package io.skep.network.service;
 
+import io.skep.common.NodeConditions;
 import io.skep.network.kernel.FilterComparison;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortReservations;
@@ -7,6 +8,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -34,15 +36,20 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     private final RoutingMesh mesh;
 
     /** @param reservations of the ports of the host that this engine has */
+    public KernelServiceNetwork(NetworkNamespace host, PortReservations reservations, NodeConditions conditions) {
+        this.mesh = new RoutingMesh(host, reservations, conditions, executor);
+    }
+
     public KernelServiceNetwork(NetworkNamespace host, PortReservations reservations) {
-        this.mesh = new RoutingMesh(host, reservations, executor);
+        this(host, reservations, new NodeConditions(java.time.InstantSource.system()));
     }
 
     @Override
     public void attach(String container, Attachment attachment) throws IOException {
         addresses.attach(container, attachment);
         addressesOfIpv6.attach(
-                container, new Attachment(attachment.namespace(), attachment.networks(), null, List.of()));
+                container,
+                new Attachment(attachment.namespace(), attachment.networks(), attachment.ingress(), List.of()));
     }
 
     @Override
@@ -76,13 +83,13 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     }
 
     @Override
-    public void peers(Set<InetAddress> tunnelEnds) {
-        mesh.peers(tunnelEnds);
+    public void peers(Map<InetAddress, InetAddress> advertised) {
+        mesh.peers(advertised);
     }
 
     @Override
-    public void publish(String service, List<Port> ports, Collection<Task> tasks) {
-        mesh.publish(service, ports, tasks);
+    public void publish(String service, String name, List<Port> ports, Collection<Task> tasks) {
+        mesh.publish(service, name, ports, tasks);
     }
 
     @Override
@@ -92,8 +99,11 @@ public final class KernelServiceNetwork implements ServiceNetwork {
 
     @Override
     public void compare(FilterComparison comparison) throws IOException {
-        addresses.compare(comparison);
-        addressesOfIpv6.compare(comparison);
+        // What is inside a container is never repaired.
+        if (!comparison.differences().isRepairing()) {
+            addresses.compare(comparison);
+            addressesOfIpv6.compare(comparison);
+        }
         mesh.compare(comparison);
     }
 

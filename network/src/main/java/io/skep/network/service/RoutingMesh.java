@@ -1,9 +1,9 @@
 package io.skep.network.service;
 
+import io.skep.common.NodeConditions;
 import io.skep.network.kernel.Differences;
 import io.skep.network.kernel.FilterComparison;
 import io.skep.network.kernel.HostTunnel;
-import io.skep.network.kernel.Inventory;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortReservations;
@@ -14,10 +14,8 @@ import io.skep.network.service.ServiceNetwork.Ingress;
 import io.skep.network.service.ServiceNetwork.Place;
 import io.skep.network.service.ServiceNetwork.Port;
 import io.skep.network.service.ServiceNetwork.Task;
-import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,7 +26,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * <p>What comes for a task that this host does not know yet, or no longer, is dropped: the kernel would remember for as
  * long as the client tries that it goes nowhere.
  *
- * <p>A port that another program has is left to it.
+ * <p>A port that another process holds is left to it until it is free; other nodes still reach the tasks here.
  *
  * <p>Threads: any. Changes wait until the executor comes to them, and are made together.
  */
@@ -70,9 +70,7 @@ final class RoutingMesh {
     private static final int IDENTIFIER = 0xfffffe;
 
     private static final int MTU = 1450;
-    private static final InetAddress ANY = InetAddress.ofLiteral("0.0.0.0");
-    private static final InetAddress ANY_IPV6 = InetAddress.ofLiteral("::");
-    private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
+    private static final int BIND_RETRY_SECONDS = 1;
     private static final int BEHIND_TUNNEL = 250;
 
     /** The other hosts themselves, as the last three bytes of their addresses tell them apart. */
@@ -83,22 +81,39 @@ final class RoutingMesh {
 
     private static final int MARK_MASK = 0xf0000000;
 
+    /** Marks packets for the detour of {@link StockTasks}. No host has it: its address would be x.0.0.0. */
+    static final int HAIRPIN_MARK = MARK;
+
+    /** Replies from the tunnel and the balancer have sources that this host routes elsewhere. */
+    static final String LOOSE_SOURCE_CHECK = "2";
+
     private static final int ZONE_MAX = 0xffff;
 
     /** Where the rules are by which answers go back to the host that a connection came from. */
     private static final int ROUTES = 5170;
 
-    private record Published(List<Port> ports, List<Task> tasks) {}
+    private record Published(String name, List<Port> ports, List<Task> tasks) {}
 
     /** What there is while this node is in the ingress network. */
     private static final class Joined {
         final Ingress ingress;
-        final HostTunnel tunnel;
         final FilterTable rules;
         final @Nullable StockTasks stock;
 
-        Joined(Ingress ingress, HostTunnel tunnel, FilterTable rules, @Nullable StockTasks stock) {
+        /** Of the gateway bridge. */
+        final Subnet subnet;
+
+        HostTunnel tunnel;
+
+        /** What the kernel was given last. */
+        Wanted applied = new Wanted();
+
+        /** Whether the kernel may lack anything, as after a start or a repair. */
+        boolean unknown = true;
+
+        Joined(Ingress ingress, Subnet subnet, HostTunnel tunnel, FilterTable rules, @Nullable StockTasks stock) {
             this.ingress = ingress;
+            this.subnet = subnet;
             this.tunnel = tunnel;
             this.rules = rules;
             this.stock = stock;
@@ -106,7 +121,6 @@ final class RoutingMesh {
     }
 
     private final NetworkNamespace host;
-    private final PortReservations reservations;
     private final Executor executor;
     private final AtomicBoolean waiting = new AtomicBoolean();
 
@@ -114,24 +128,24 @@ final class RoutingMesh {
     private final Object told = new Object();
 
     private final Map<String, Published> services = new TreeMap<>();
-    private Set<InetAddress> peers = Set.of();
+    private Map<InetAddress, InetAddress> peers = Map.of();
 
     /** Held by who changes what is in the kernel. */
     private final ReentrantLock kernel = new ReentrantLock();
 
     private @Nullable Joined joined;
-    private final Map<Port, List<Closeable>> held = new HashMap<>();
-    private Set<Port> taken = Set.of();
+    private final MeshPorts ports;
+    private boolean retriesPorts;
     private Set<InetAddress> targets = Set.of();
 
-    RoutingMesh(NetworkNamespace host, PortReservations reservations, Executor executor) {
+    RoutingMesh(NetworkNamespace host, PortReservations reservations, NodeConditions conditions, Executor executor) {
         this.host = host;
-        this.reservations = reservations;
+        this.ports = new MeshPorts(host, reservations, conditions);
         this.executor = executor;
     }
 
-    void publish(String service, List<Port> ports, Collection<Task> tasks) {
-        Published now = new Published(List.copyOf(ports), List.copyOf(tasks));
+    void publish(String service, String name, List<Port> ports, Collection<Task> tasks) {
+        Published now = new Published(name, List.copyOf(ports), List.copyOf(tasks));
         synchronized (told) {
             if (now.equals(services.put(service, now))) {
                 return;
@@ -149,12 +163,12 @@ final class RoutingMesh {
         change();
     }
 
-    void peers(Set<InetAddress> tunnelEnds) {
+    void peers(Map<InetAddress, InetAddress> advertised) {
         synchronized (told) {
-            if (peers.equals(tunnelEnds)) {
+            if (peers.equals(advertised)) {
                 return;
             }
-            peers = Set.copyOf(tunnelEnds);
+            peers = Map.copyOf(advertised);
         }
         change();
     }
@@ -176,40 +190,50 @@ final class RoutingMesh {
         kernel.lock();
         try {
             Joined before = joined;
+            if (before != null && before.ingress.equals(ingress)) {
+                return;
+            }
+            Subnet subnet = subnet(ingress.bridge());
+            NetworkNamespace balancer = ingress.balancer();
+            StockTasks stock = balancer == null
+                    ? null
+                    : new StockTasks(host, balancer, ingress.address().network(), subnet);
+            if (stock != null) {
+                stock.connect();
+            }
+            FilterTable rules = new FilterTable(host, "ip " + TABLE, MeshRules.text(ingress, subnet));
+            joined = new Joined(ingress, subnet, openTunnel(ingress), rules, stock);
             if (before != null) {
-                if (before.ingress.equals(ingress)) {
-                    return;
-                }
                 before.tunnel.close();
             }
-            InetAddress end = ingress.tunnelEnd();
-            boolean six = end.getAddress().length == 16;
-            HostTunnel tunnel = HostTunnel.open(
-                    host,
-                    LINK,
-                    new HostTunnel.Kind(
-                            IDENTIFIER,
-                            ingress.tunnelPort(),
-                            hardware(end),
-                            new Subnet(
-                                    behind(ingress.address().address()),
-                                    ingress.address().length()),
-                            MTU,
-                            six));
-            NetworkNamespace balancer = ingress.balancer();
-            StockTasks stock = balancer == null ? null : new StockTasks(host, balancer);
-            if (stock != null) {
-                stock.connect(ingress.address().network());
-            }
-            joined = new Joined(
-                    ingress,
-                    tunnel,
-                    new FilterTable(host, "ip " + TABLE, rules(ingress, subnet(ingress.bridge()))),
-                    stock);
             update();
         } finally {
             kernel.unlock();
         }
+    }
+
+    private HostTunnel openTunnel(Ingress ingress) throws IOException {
+        InetAddress end = ingress.tunnelEnd();
+        List<Subnet> addresses = addresses(ingress);
+        return HostTunnel.open(
+                host,
+                LINK,
+                new HostTunnel.Kind(
+                        IDENTIFIER,
+                        ingress.tunnelPort(),
+                        hardware(end),
+                        addresses.getFirst(),
+                        MTU,
+                        end.getAddress().length == 16),
+                addresses);
+    }
+
+    /** This host's addresses in the tunnel: one among those of tasks, one among those of hosts. */
+    private static List<Subnet> addresses(Ingress ingress) {
+        return List.of(
+                new Subnet(
+                        behind(ingress.address().address()), ingress.address().length()),
+                new Subnet(hostAddress(ingress.tunnelEnd()), Byte.SIZE));
     }
 
     void leave() throws IOException {
@@ -241,77 +265,23 @@ final class RoutingMesh {
             if (there != null) {
                 there.tunnel.close();
             }
-            reserve(Set.of());
+            ports.reserve(Map.of());
             targets = Set.of();
         } finally {
             kernel.unlock();
         }
     }
 
-    private String subnet(String bridge) throws IOException {
+    private Subnet subnet(String bridge) throws IOException {
         return host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
                 return netlink.addresses(netlink.require(bridge).index()).stream()
                         .filter(Subnet::isIpv4)
-                        .map(address -> address.network().toString())
+                        .map(Subnet::network)
                         .findFirst()
                         .orElseThrow(() -> new IOException("the bridge " + bridge + " has no IPv4 address"));
             }
         });
-    }
-
-    private static String rules(Ingress ingress, String subnet) {
-        String bridge = ingress.bridge();
-        InetAddress end = ingress.tunnelEnd();
-        // Tasks see this host's usual address, rather than its 127.0.0.1.
-        String host = end.getAddress().length == 4 ? "snat to " + Subnet.text(end) : "masquerade";
-        return """
-                 map ports { type inet_proto . inet_service : verdict; }
-                 map here { type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service; }
-                 map hosts { type ether_addr : mark; }
-                 map zones { typeof ether saddr : ct zone; }
-                 set closed { type inet_proto . inet_service; }
-                 chain zone {
-                  type filter hook prerouting priority raw;
-                  iifname "LINK" ct original zone set ether saddr map @zones
-                 }
-                 chain origin {
-                  type filter hook prerouting priority mangle;
-                  iifname "LINK" ct state new ct mark set ether saddr map @hosts
-                  iifname "BRIDGE" ct direction reply ct original ip daddr 250.0.0.0/8 meta mark set ct mark
-                 }
-                 chain prerouting {
-                  type nat hook prerouting priority -101;
-                  iifname "LINK" dnat ip addr . port to ip daddr . meta l4proto . th dport map @here
-                  iifname "LINK" ip daddr 250.0.0.0/8 drop
-                  fib daddr type local meta l4proto . th dport vmap @ports
-                 }
-                 chain output {
-                  type nat hook output priority -101;
-                  fib daddr type local meta l4proto . th dport vmap @ports
-                 }
-                 chain postrouting {
-                  type nat hook postrouting priority 99;
-                  oifname "LINK" ip saddr 127.0.0.0/8 HOST
-                  oifname "LINK" ip saddr SUBNET masquerade
-                  oifname "STOCK" masquerade
-                  oifname "BRIDGE" ct status dnat ip saddr 127.0.0.0/8 masquerade
-                  oifname "BRIDGE" ip saddr SUBNET ct status dnat masquerade
-                 }
-                 chain forward {
-                  type filter hook forward priority filter;
-                  oifname "LINK" tcp flags syn tcp option maxseg size set rt mtu
-                 }
-                 chain input {
-                  type filter hook input priority filter;
-                  meta l4proto . th dport @closed meta l4proto tcp reject with tcp reset
-                  meta l4proto . th dport @closed reject
-                 }
-                """.replace("LINK", LINK)
-                .replace("BRIDGE", bridge)
-                .replace("SUBNET", subnet)
-                .replace("STOCK", StockTasks.LINK)
-                .replace("HOST", host);
     }
 
     /** Makes the kernel do what was told. */
@@ -322,28 +292,26 @@ final class RoutingMesh {
             if (there == null) {
                 return;
             }
-            Wanted all = wanted(there, true);
+            Wanted all = wanted(there);
             Set<Tunnels.Peer> known = there.tunnel.peers();
             for (Tunnels.Peer each : all.peers()) {
-                if (!known.contains(each)) {
+                if (there.unknown || !known.contains(each)) {
                     there.tunnel.putHost(each.hardware(), each.end());
                     there.tunnel.put(each.address(), each.hardware());
                 }
             }
             Set<Integer> marks = there.tunnel.marks(ROUTES);
-            for (InetAddress peer : all.hosts()) {
-                if (!marks.remove(mark(peer))) {
-                    there.tunnel.routeMarked(mark(peer), there.ingress.bridge(), behind(peer, HOSTS), ROUTES);
+            for (HostTunnel.MarkedRoute route : all.routes()) {
+                if (!marks.remove(route.mark()) || there.unknown) {
+                    there.tunnel.routeMarked(route, there.ingress.bridge(), ROUTES);
                 }
             }
             there.rules.apply(all.rules());
-            for (List<Closeable> port : held.values()) {
-                for (Closeable each : port) {
-                    if (each instanceof PortReservations.Held reserved) {
-                        reserved.listen();
-                    }
-                }
-            }
+            Wanted before = there.unknown ? new Wanted() : there.applied;
+            Set<InetAddress> drained = without(there.applied.enabled(), all.enabled());
+            there.applied = all;
+            there.unknown = false;
+            ports.listen();
             for (int mark : marks) {
                 there.tunnel.stopMarked(mark, ROUTES);
             }
@@ -361,66 +329,117 @@ final class RoutingMesh {
                     there.tunnel.removeHost(each.hardware(), each.end());
                 }
             }
-            endOthers(all.reached());
+            endStale(all.reached(), drained);
+            UdpFlows.adopt(host, without(all.udpPorts(), before.udpPorts()));
+        } finally {
+            kernel.unlock();
+        }
+    }
+
+    private static <T> Set<T> without(Set<T> some, Set<T> others) {
+        Set<T> rest = new HashSet<>(some);
+        rest.removeAll(others);
+        return rest;
+    }
+
+    /** The kernel sends no notification when a port is freed, so conflicts are polled while there are any. */
+    private void retryPortsLater() {
+        if (ports.hasConflicts() && !retriesPorts) {
+            retriesPorts = true;
+            CompletableFuture.delayedExecutor(BIND_RETRY_SECONDS, TimeUnit.SECONDS, executor)
+                    .execute(this::retryPorts);
+        }
+    }
+
+    private void retryPorts() {
+        kernel.lock();
+        try {
+            retriesPorts = false;
+            if (ports.isConflictResolved()) {
+                change();
+            } else {
+                retryPortsLater();
+            }
         } finally {
             kernel.unlock();
         }
     }
 
     /**
-     * What the kernel should have by now.
+     * The desired state of the kernel.
      *
-     * @param hosts the tunnel ends of the other ones
      * @param peers what the tunnel knows
      * @param reached addresses that ports lead to
+     * @param enabled those of them that get new connections
+     * @param udpPorts published ports that lead to a task
      */
     private record Wanted(
-            Set<InetAddress> hosts, FilterTable.Content rules, Set<Tunnels.Peer> peers, Set<InetAddress> reached) {}
+            List<HostTunnel.MarkedRoute> routes,
+            FilterTable.Content rules,
+            Set<Tunnels.Peer> peers,
+            Set<InetAddress> reached,
+            Set<InetAddress> enabled,
+            Set<Integer> udpPorts) {
+        Wanted() {
+            this(
+                    new ArrayList<>(),
+                    new FilterTable.Content(),
+                    new HashSet<>(),
+                    new HashSet<>(),
+                    new HashSet<>(),
+                    new HashSet<>());
+        }
+    }
 
-    /** @param reserves whether ports of the host are taken and freed as well */
-    private Wanted wanted(Joined there, boolean reserves) throws IOException {
+    /** Binds and releases host ports, and returns what follows for the kernel. */
+    private Wanted wanted(Joined there) throws IOException {
         List<Published> all;
-        Set<InetAddress> hosts;
+        Map<InetAddress, InetAddress> hosts;
         synchronized (told) {
             all = List.copyOf(services.values());
             hosts = peers;
         }
-        if (reserves) {
-            Set<Port> ports = new HashSet<>();
-            all.forEach(service -> ports.addAll(service.ports()));
-            reserve(ports);
+        Map<Port, String> names = new HashMap<>();
+        all.forEach(service -> service.ports().forEach(port -> names.put(port, service.name())));
+        ports.reserve(names);
+        retryPortsLater();
+        Wanted wanted = new Wanted();
+        if (there.stock != null) {
+            wanted.routes().add(new HostTunnel.MarkedRoute(HAIRPIN_MARK, StockTasks.LINK, StockTasks.BALANCER));
         }
-        Wanted wanted = new Wanted(hosts, new FilterTable.Content(), new HashSet<>(), new HashSet<>());
-        for (InetAddress peer : hosts) {
+        for (InetAddress peer : hosts.keySet()) {
             wanted.rules().element("hosts", hardware(peer), "0x" + Integer.toHexString(mark(peer)));
             wanted.rules().element("zones", hardware(peer), Integer.toString(number(peer) & ZONE_MAX));
-            wanted.peers().add(new Tunnels.Peer(behind(peer, HOSTS), hardware(peer), peer));
+            wanted.peers().add(new Tunnels.Peer(hostAddress(peer), hardware(peer), peer));
+            wanted.routes().add(new HostTunnel.MarkedRoute(mark(peer), LINK, hostAddress(peer)));
         }
         for (Published service : all) {
             for (Port port : service.ports()) {
-                if (held.containsKey(port)) {
-                    publish(port, service.tasks(), there.stock != null, wanted.rules(), wanted.reached());
-                }
+                publish(port, service.tasks(), there.stock != null, wanted);
             }
             for (Task task : service.tasks()) {
-                if (task.place() instanceof Place.Peer peer) {
-                    wanted.peers()
-                            .add(new Tunnels.Peer(
-                                    behind(task.address()), hardware(peer.tunnelEnd()), peer.tunnelEnd()));
+                if (task.place() instanceof Place.Peer(InetAddress end)) {
+                    InetAddress behind = behind(task.address());
+                    wanted.peers().add(new Tunnels.Peer(behind, hardware(end), end));
+                    for (InetAddress own : List.of(end, hosts.getOrDefault(end, end))) {
+                        if (own.getAddress().length == 4) {
+                            wanted.rules().element("returning", Subnet.text(own) + " . " + Subnet.text(behind), "");
+                        }
+                    }
                 }
             }
         }
         return wanted;
     }
 
-    /** Names what is other in the kernel than what was told. */
+    /** Compares the kernel with what it was given last; the host reconciler also repairs it. */
     void compare(FilterComparison comparison) throws IOException {
         Differences differences = comparison.differences();
         kernel.lock();
         try {
             Joined there = joined;
             if (there == null) {
-                if (Inventory.of(host).link(LINK).isPresent()) {
+                if (differences.inventory(host).link(LINK).isPresent()) {
                     differences.add(
                             WHERE,
                             "the link " + LINK + " is left over: this node is in no swarm",
@@ -428,51 +447,77 @@ final class RoutingMesh {
                 }
                 return;
             }
-            Wanted wanted = wanted(there, false);
-            comparison.compare(
-                    WHERE,
-                    host,
-                    "ip " + TABLE,
-                    draft -> new FilterTable(draft, "ip " + TABLE, rules(there.ingress, subnet(there.ingress.bridge())))
-                            .apply(wanted.rules()));
-            if (Inventory.of(host)
-                    .compareLink(
-                            differences,
-                            WHERE,
-                            LINK,
-                            List.of(new Subnet(
-                                    behind(there.ingress.address().address()),
-                                    there.ingress.address().length())),
-                            Differences.RESTART_ENGINE)) {
-                there.tunnel.compare(differences, WHERE, wanted.peers());
+            StockTasks stock = there.stock;
+            if (stock != null) {
+                // First: the route of the hairpin mark depends on it.
+                differences.reconcile("ingress gateway", () -> stock.compare(comparison), stock::connect);
             }
-            Set<Integer> marks = there.tunnel.marks(ROUTES);
-            for (InetAddress peer : wanted.hosts()) {
-                if (!marks.remove(mark(peer))) {
-                    differences.add(
-                            WHERE,
-                            "answers to clients that come by node " + Subnet.text(peer) + " have no way back (ip rule "
-                                    + ROUTES + ")",
-                            Differences.RESTART_ENGINE);
-                }
-            }
-            for (int mark : marks) {
-                differences.add(
-                        WHERE,
-                        "a rule for routes is left over (ip rule " + ROUTES + ", mark 0x" + Integer.toHexString(mark)
-                                + ")",
-                        Differences.RESTART_ENGINE);
-            }
-            if (there.stock != null) {
-                there.stock.compare(comparison, there.ingress.address().network());
-            }
+            differences.reconcile("routing mesh", () -> compare(comparison, there), () -> rebuild(there));
         } finally {
             kernel.unlock();
         }
     }
 
-    private static void publish(
-            Port port, List<Task> tasks, boolean stockIsReached, FilterTable.Content rules, Set<InetAddress> reached) {
+    private void compare(FilterComparison comparison, Joined there) throws IOException {
+        Differences differences = comparison.differences();
+        Wanted wanted = there.applied;
+        if (there.unknown) {
+            differences.add(WHERE, "the last change of the routing mesh failed", Differences.RESTART_ENGINE);
+        }
+        comparison.compare(
+                WHERE,
+                host,
+                "ip " + TABLE,
+                draft -> new FilterTable(draft, "ip " + TABLE, MeshRules.text(there.ingress, there.subnet))
+                        .apply(wanted.rules()));
+        if (differences
+                .inventory(host)
+                .compareLink(differences, WHERE, LINK, addresses(there.ingress), Differences.RESTART_ENGINE)) {
+            there.tunnel.compare(differences, WHERE, wanted.peers());
+            differences.compareSysctl(host, WHERE, "ipv4/conf/" + LINK + "/route_localnet", "1");
+            differences.compareSysctl(host, WHERE, "ipv4/conf/" + LINK + "/rp_filter", LOOSE_SOURCE_CHECK);
+        }
+        Set<Integer> marks = there.tunnel.marks(ROUTES);
+        Map<Integer, InetAddress> gateways = there.tunnel.gatewaysByTable();
+        for (HostTunnel.MarkedRoute route : wanted.routes()) {
+            String problem = route.mark() == HAIRPIN_MARK
+                    ? "tasks cannot reach the published ports of tasks on this node"
+                    : "answers to clients that come by node " + Subnet.text(end(wanted, route)) + " have no way back";
+            if (!marks.remove(route.mark())) {
+                differences.add(WHERE, problem + " (ip rule " + ROUTES + ")", Differences.RESTART_ENGINE);
+            } else if (!route.gateway().equals(gateways.get(route.mark()))) {
+                differences.add(WHERE, problem + " (ip route table " + route.mark() + ")", Differences.RESTART_ENGINE);
+            }
+        }
+        for (int mark : marks) {
+            differences.add(
+                    WHERE,
+                    "a rule for routes is left over (ip rule " + ROUTES + ", mark 0x" + Integer.toHexString(mark) + ")",
+                    Differences.RESTART_ENGINE);
+        }
+    }
+
+    private static InetAddress end(Wanted wanted, HostTunnel.MarkedRoute route) {
+        return wanted.peers().stream()
+                .filter(peer -> peer.address().equals(route.gateway()))
+                .findFirst()
+                .orElseThrow()
+                .end();
+    }
+
+    /** Writes everything again, whatever is left of it. */
+    private void rebuild(Joined there) throws IOException {
+        there.unknown = true;
+        there.rules.invalidate();
+        HostTunnel before = there.tunnel;
+        there.tunnel = openTunnel(there.ingress);
+        before.close();
+        there.tunnel.removeOthers(there.applied.peers());
+        update();
+    }
+
+    private void publish(Port port, List<Task> tasks, boolean stockIsReached, Wanted wanted) {
+        FilterTable.Content rules = wanted.rules();
         List<String> targets = new ArrayList<>();
         for (Task task : tasks) {
             InetAddress behind = behind(task.address());
@@ -499,10 +544,14 @@ final class RoutingMesh {
                     number = port.published();
                 }
             }
-            reached.add(address);
+            wanted.reached().add(address);
             if (task.enabled()) {
+                wanted.enabled().add(address);
                 targets.add(targets.size() + " : " + Subnet.text(address) + " . " + number);
             }
+        }
+        if (!ports.holds(port)) {
+            return;
         }
         String key = port.protocol() + " . " + port.published();
         if (targets.isEmpty()) {
@@ -515,17 +564,22 @@ final class RoutingMesh {
                             "meta l4proto " + port.protocol() + " dnat ip addr . port to numgen inc mod "
                                     + targets.size() + " map { " + String.join(", ", targets) + " }");
             rules.element("ports", key, "goto " + chain);
+            if (port.protocol().equals("udp")) {
+                wanted.udpPorts().add(port.published());
+            }
         }
     }
 
-    /** Ends the connections to tasks that are gone, so that their clients come to others. */
-    private void endOthers(Set<InetAddress> reached) throws IOException {
-        List<Translated> gone = targets.stream()
-                .filter(target -> !reached.contains(target))
-                .map(target -> new Translated(null, target))
-                .toList();
+    /**
+     * Deletes the conntrack entries of tasks that are gone, and the unreplied ones of tasks that are about to stop. A
+     * task that never got a SYN does not wait for its retransmission, which would then be refused.
+     */
+    private void endStale(Set<InetAddress> reached, Set<InetAddress> drained) throws IOException {
+        List<Translated> stale = new ArrayList<>();
+        without(targets, reached).forEach(target -> stale.add(new Translated(null, target)));
+        drained.forEach(target -> stale.add(new Translated(null, target, true)));
         targets = reached;
-        end(gone);
+        end(stale);
     }
 
     private void end(List<Translated> kinds) throws IOException {
@@ -553,51 +607,9 @@ final class RoutingMesh {
         }
     }
 
-    /** Holds these ports of the host and no others, but for those that another program has. */
-    private void reserve(Set<Port> ports) throws IOException {
-        for (Map.Entry<Port, List<Closeable>> port : held.entrySet()) {
-            if (!ports.contains(port.getKey())) {
-                for (Closeable each : port.getValue()) {
-                    each.close();
-                }
-            }
-        }
-        held.keySet().retainAll(ports);
-        Set<Port> failed = new HashSet<>();
-        for (Port port : ports) {
-            if (!held.containsKey(port)) {
-                try {
-                    held.put(port, reserve(port));
-                } catch (IOException e) {
-                    failed.add(port);
-                    if (!taken.contains(port)) {
-                        LOG.warn(
-                                "Port {}/{} leads to no service on this node: {}",
-                                port.published(),
-                                port.protocol(),
-                                e.getMessage());
-                    }
-                }
-            }
-        }
-        taken = failed;
-    }
-
-    private List<Closeable> reserve(Port port) throws IOException {
-        int number = port.published();
-        List<Closeable> reserved = new ArrayList<>(reservations.hold(port.protocol(), List.of(ANY), number, number));
-        try {
-            for (PortReservations.Held six : reservations.hold(port.protocol(), List.of(ANY_IPV6), number, number)) {
-                reserved.add(six);
-                if (!port.protocol().equals("sctp")) {
-                    // By the host's own rules, it gets from there to a task.
-                    reserved.add(new PortRelay(host, six, new InetSocketAddress(LOOPBACK, number)));
-                }
-            }
-        } catch (IOException e) {
-            LOG.debug("Port {}/{} is not served over IPv6: {}", number, port.protocol(), e.getMessage());
-        }
-        return reserved;
+    /** Returns the address of a host in the tunnel. */
+    static InetAddress hostAddress(InetAddress tunnelEnd) {
+        return behind(tunnelEnd, HOSTS);
     }
 
     private static InetAddress behind(InetAddress ingress) {

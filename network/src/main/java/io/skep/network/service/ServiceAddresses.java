@@ -1,6 +1,10 @@
 package io.skep.network.service;
 
 import io.skep.network.kernel.FilterComparison;
+import io.skep.network.kernel.Inventory;
+import io.skep.network.kernel.Netlink;
+import io.skep.network.kernel.Subnet;
+import io.skep.network.service.AddressRules.IngressLink;
 import io.skep.network.service.Connections.Translated;
 import io.skep.network.service.ServiceNetwork.Attachment;
 import io.skep.network.service.ServiceNetwork.Backend;
@@ -22,6 +26,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,9 +48,11 @@ final class ServiceAddresses {
     private static final class Attached {
         final Attachment attachment;
         final Map<Service, List<Backend>> known = new HashMap<>();
+        final @Nullable IngressLink ingress;
         boolean hasTable;
 
-        Attached(Attachment attachment) {
+        Attached(Attachment attachment, @Nullable IngressLink ingress) {
+            this.ingress = ingress;
             this.attachment = attachment;
         }
     }
@@ -75,15 +82,34 @@ final class ServiceAddresses {
     }
 
     void attach(String container, Attachment attachment) throws IOException {
+        Attached attached = new Attached(attachment, ingressLink(attachment));
         kernel.lock();
         try {
-            Attached attached = new Attached(attachment);
             containers.put(container, attached);
             // What an earlier engine left is replaced in the same step.
             update(attached, services.keySet(), true);
         } finally {
             kernel.unlock();
         }
+    }
+
+    /** Returns the container's link in the ingress network, if it has an address of this family there. */
+    private @Nullable IngressLink ingressLink(Attachment attachment) throws IOException {
+        InetAddress ingress = attachment.ingress();
+        if (ingress == null) {
+            return null;
+        }
+        Inventory inside = Inventory.of(attachment.namespace());
+        for (Netlink.Link link : inside.links()) {
+            List<Subnet> addresses = inside.addresses().getOrDefault(link.index(), List.of());
+            if (addresses.stream().anyMatch(each -> each.address().equals(ingress))) {
+                return six && addresses.stream().allMatch(Subnet::isIpv4)
+                        ? null
+                        : new IngressLink(link.name(), ingress);
+            }
+        }
+        // The container has removed the address, or is being torn down.
+        return null;
     }
 
     void detach(String container) {
@@ -191,10 +217,10 @@ final class ServiceAddresses {
         }
         AddressRules rules = new AddressRules(six);
         List<Port> ports = attached.attachment.ports();
-        if (first && differing.isEmpty() && ports.isEmpty()) {
+        if (first && differing.isEmpty() && attached.ingress == null) {
             rules.end();
         } else if (!attached.hasTable) {
-            rules.begin(attached.attachment.ingress(), ports);
+            rules.begin(attached.ingress, ports);
             attached.hasTable = true;
         }
         List<Translated> gone = new ArrayList<>();
@@ -208,6 +234,15 @@ final class ServiceAddresses {
                     // Each container begins with another one.
                     Collections.rotate(enabled, turn.getAndIncrement());
                     rules.put(service.address(), enabled, before != null);
+                }
+                if (before != null) {
+                    // A task that never got a SYN does not wait for its retransmission, which would be refused.
+                    enabled(before).stream()
+                            .filter(task -> !enabled.contains(task))
+                            .forEach(task -> gone.add(new Translated(service.address(), task, true)));
+                } else if (!first) {
+                    // Flows that began while the address had no rule would stay untranslated.
+                    gone.add(new Translated(service.address(), service.address()));
                 }
             } else if (before != null) {
                 attached.known.remove(service);
@@ -242,6 +277,7 @@ final class ServiceAddresses {
     private boolean hasNothing(Attached attached) throws IOException {
         return six
                 && !attached.hasTable
+                && attached.ingress == null
                 && attached.attachment.namespace().run(() -> {
                     try (NetfilterSocket socket = NetfilterSocket.open()) {
                         return !AddressRules.areThere(socket, true);
@@ -262,10 +298,9 @@ final class ServiceAddresses {
                     continue;
                 }
                 AddressRules rules = new AddressRules(six);
-                if (container.getValue().hasTable
-                        || !known.isEmpty()
-                        || !attachment.ports().isEmpty()) {
-                    rules.begin(attachment.ingress(), attachment.ports());
+                IngressLink ingress = container.getValue().ingress;
+                if (container.getValue().hasTable || !known.isEmpty() || ingress != null) {
+                    rules.begin(ingress, attachment.ports());
                 } else {
                     rules.end();
                 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +42,7 @@ public interface ServiceNetwork extends AutoCloseable {
      *
      * @param networks whose services it may reach by their addresses
      * @param ingress its address in the ingress network, if it is there
-     * @param ports which other nodes reach at that address by their published numbers
+     * @param ports which other nodes reach at that address by their published numbers; all others are closed there
      */
     record Attachment(
             NetworkNamespace namespace,
@@ -88,8 +89,8 @@ public interface ServiceNetwork extends AutoCloseable {
     /** Publishes nothing any more and takes all of it away. */
     void leaveIngress() throws IOException;
 
-    /** Tells the tunnel ends of all other nodes that run Skep. */
-    void peers(Set<InetAddress> tunnelEnds);
+    /** Sets the other nodes that run Skep: the advertised address of each, by its tunnel end. */
+    void peers(Map<InetAddress, InetAddress> advertised);
 
     /** Where a task is. */
     sealed interface Place {
@@ -112,7 +113,7 @@ public interface ServiceNetwork extends AutoCloseable {
     record Task(InetAddress address, boolean enabled, Place place) {}
 
     /** Tells the ports of a service and its tasks on all nodes; without an enabled one, they refuse connections. */
-    void publish(String service, List<Port> ports, Collection<Task> tasks);
+    void publish(String service, String name, List<Port> ports, Collection<Task> tasks);
 
     /** Frees the ports of a service. */
     void unpublish(String service);

@@ -1,7 +1,9 @@
 package io.skep.network.service;
 
 import io.skep.network.kernel.Bridges;
+import io.skep.network.kernel.Differences;
 import io.skep.network.kernel.FilterComparison;
+import io.skep.network.kernel.Inventory;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Programs;
@@ -9,12 +11,19 @@ import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.Tunnels;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 
 /**
  * The way from this host to tasks on stock engines: into a namespace that is in the ingress network, and on from there
  * with this node's address in it. These tasks answer nobody else by that network, so they do not see who asks.
+ *
+ * <p>The same namespace is the detour for hairpin connections: from a container at the gateway bridge to a published
+ * port of another one there. With br_netfilter the kernel bridges such packets after DNAT instead of routing them, and
+ * the bridge's ports are isolated. So the host routes them to the namespace, which sends them back to an alias of their
+ * destination; the host translates the alias and routes them into the bridge.
  */
 final class StockTasks {
     static final String LINK = "skep-stock";
@@ -23,14 +32,28 @@ final class StockTasks {
     private static final int BEHIND = 251;
     private static final Subnet HERE = Subnet.parse("251.255.255.253/30");
     private static final Subnet INSIDE = Subnet.parse("251.255.255.254/30");
+
+    /** The address of the namespace, as the host reaches it. */
+    static final InetAddress BALANCER = INSIDE.address();
+
+    private static final int ALIASES = 253;
+    private static final String WHERE = "ingress gateway";
+    private static final String SOURCE_CHECK = "ipv4/conf/" + LINK + "/rp_filter";
     private static final String TO_HOST = "eth1";
     private static final int MTU = 1450;
+    private static final Bridges.Cable CABLE =
+            new Bridges.Cable(LINK, LINK + "0", TO_HOST, "02:5b:ff:ff:ff:fe", List.of(INSIDE), false, MTU);
 
     private final NetworkNamespace host;
     private final NetworkNamespace balancer;
     private final Bridges bridges;
+    private final Subnet ingress;
+    private final Subnet gateway;
 
-    StockTasks(NetworkNamespace host, NetworkNamespace balancer) {
+    /** @param gateway subnet of the gateway bridge */
+    StockTasks(NetworkNamespace host, NetworkNamespace balancer, Subnet ingress, Subnet gateway) {
+        this.ingress = ingress;
+        this.gateway = gateway;
         this.host = host;
         this.balancer = balancer;
         this.bridges = new Bridges(host, MARK);
@@ -41,56 +64,81 @@ final class StockTasks {
         return RoutingMesh.behind(ingress, BEHIND);
     }
 
+    private Subnet behind() {
+        return new Subnet(behind(ingress.address()), ingress.length());
+    }
+
+    /** Returns the aliases of the containers in the gateway bridge's subnet. */
+    static Subnet aliases(Subnet gateway) {
+        return new Subnet(RoutingMesh.behind(gateway.address(), ALIASES), gateway.length());
+    }
+
     /** Makes the way, whatever is there of it. */
-    void connect(Subnet ingress) throws IOException {
+    void connect() throws IOException {
         bridges.make(LINK, List.of(HERE), MTU, true);
-        bridges.unplug(LINK + "0");
-        bridges.plug(
-                balancer,
-                new Bridges.Cable(LINK, LINK + "0", TO_HOST, "02:5b:ff:ff:ff:fe", List.of(INSIDE), false, MTU));
+        bridges.unplug(CABLE.hostLink());
+        bridges.plug(balancer, CABLE);
         Bridges.setGateways(balancer, List.of(HERE.address()), TO_HOST);
         new Bridges(balancer, MARK).forward(false);
-        Subnet behind = new Subnet(behind(ingress.address()), ingress.length());
         host.run(() -> {
+            Files.writeString(Path.of("/proc/sys/net", SOURCE_CHECK), RoutingMesh.LOOSE_SOURCE_CHECK);
             try (Netlink netlink = Netlink.open()) {
                 Tunnels.addRoute(
-                        netlink, behind, INSIDE.address(), netlink.require(LINK).index());
+                        netlink, behind(), BALANCER, netlink.require(LINK).index());
             }
             return true;
         });
-        write(balancer, ingress);
+        write(balancer);
     }
 
-    private static void write(NetworkNamespace namespace, Subnet ingress) throws IOException {
-        String rules =
-                """
+    private void write(NetworkNamespace namespace) throws IOException {
+        String rules = """
                 table ip skep_stock
                 delete table ip skep_stock
                 table ip skep_stock {
                  chain prerouting {
                   type nat hook prerouting priority dstnat;
                   iifname "%s" dnat ip prefix to ip daddr map { %s : %s }
+                  iifname "%s" dnat ip prefix to ip daddr map { %s : %s }
                  }
                  chain postrouting {
                   type nat hook postrouting priority srcnat;
-                  oifname != "%s" masquerade
+                  ct status dnat masquerade
                  }
                  chain forward {
-                  type filter hook forward priority filter;
+                  type filter hook forward priority filter; policy drop;
                   tcp flags syn tcp option maxseg size set rt mtu
+                  ct status dnat accept
+                 }
+                 chain output {
+                  type filter hook output priority filter;
+                  icmp type redirect drop
                  }
                 }
-                """.formatted(TO_HOST, new Subnet(behind(ingress.address()), ingress.length()), ingress, TO_HOST);
+                """.formatted(TO_HOST, behind(), ingress, TO_HOST, gateway, aliases(gateway));
         var _ = Programs.run(namespace, rules, "nft", "-f", "-");
     }
 
     /** Names what is other in the kernel than {@link #connect} made it. */
-    void compare(FilterComparison comparison, Subnet ingress) throws IOException {
-        comparison.compare(
-                "published ports of services whose tasks run on stock engines",
-                balancer,
-                "ip skep_stock",
-                draft -> write(draft, ingress));
+    void compare(FilterComparison comparison) throws IOException {
+        Differences differences = comparison.differences();
+        Inventory there = differences.inventory(host);
+        if (there.compareLink(differences, WHERE, LINK, List.of(HERE), Differences.RESTART_ENGINE)) {
+            int bridge = there.link(LINK).orElseThrow().index();
+            if (there.link(CABLE.hostLink())
+                    .filter(link -> link.up() && link.master() == bridge)
+                    .isEmpty()) {
+                differences.add(
+                        WHERE,
+                        "the link " + CABLE.hostLink() + " is missing, down or not in the bridge " + LINK,
+                        Differences.RESTART_ENGINE);
+            }
+            if (!there.routes(behind(), BALANCER)) {
+                differences.add(WHERE, "the route to " + behind() + " is missing", Differences.RESTART_ENGINE);
+            }
+            differences.compareSysctl(host, WHERE, SOURCE_CHECK, RoutingMesh.LOOSE_SOURCE_CHECK);
+        }
+        comparison.compare(WHERE, balancer, "ip skep_stock", this::write);
     }
 
     void disconnect() throws IOException {

@@ -49,7 +49,7 @@ final class DnsServerTest {
     void anAnswerThatCannotBeSentIsNotTheLast(@TempDir Path folder) throws IOException {
         NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
-                DnsServer _ = new DnsServer(container, new OneName(), List.of(), false, executor);
+                DnsServer _ = new DnsServer(container, new OneName(), List::of, false, executor);
                 DatagramSocket client = container.run(() -> new DatagramSocket(0, Subnet.address("127.0.0.1")))) {
             var _ = Programs.run(container, """
                     table ip held {

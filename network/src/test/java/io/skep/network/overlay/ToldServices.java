@@ -57,12 +57,12 @@ final class ToldServices implements ServiceNetwork {
     }
 
     @Override
-    public void peers(Set<InetAddress> tunnelEnds) {
-        peers = Set.copyOf(tunnelEnds);
+    public void peers(Map<InetAddress, InetAddress> advertised) {
+        peers = Set.copyOf(advertised.keySet());
     }
 
     @Override
-    public void publish(String service, List<Port> ports, Collection<Task> tasks) {
+    public void publish(String service, String name, List<Port> ports, Collection<Task> tasks) {
         published.put(service, new HashSet<>(tasks));
     }
 

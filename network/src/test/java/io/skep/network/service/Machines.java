@@ -1,6 +1,7 @@
 package io.skep.network.service;
 
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.Programs;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,6 +25,9 @@ import java.util.Map;
 /** Network namespaces that play hosts and containers, with servers in them that say who asked whom. */
 final class Machines implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 5_000;
+
+    /** The kernel completes a handshake between namespaces within the call. */
+    private static final int DROPPED_MILLIS = 200;
 
     private final Path folder;
     private final Map<String, NetworkNamespace> machines = new LinkedHashMap<>();
@@ -55,6 +60,24 @@ final class Machines implements AutoCloseable {
             }
             return said;
         });
+    }
+
+    void nft(String machine, String rules) throws IOException {
+        var _ = Programs.run(get(machine), rules, "nft", "-f", "-");
+    }
+
+    /** Whether a connection attempt gets no reply at all. */
+    boolean isDropped(String from, String address, int port) throws IOException {
+        try (Socket socket = get(from).run(() -> {
+            Socket made = new Socket();
+            made.bind(null);
+            return made;
+        })) {
+            socket.connect(new InetSocketAddress(InetAddress.ofLiteral(address), port), DROPPED_MILLIS);
+            return false;
+        } catch (SocketTimeoutException e) {
+            return true;
+        }
     }
 
     /** Makes a switch. */
@@ -174,8 +197,12 @@ final class Machines implements AutoCloseable {
         });
     }
 
-    static String ask(DatagramSocket socket, String address, int port) throws IOException {
+    static void send(DatagramSocket socket, String address, int port) throws IOException {
         socket.send(new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral(address), port));
+    }
+
+    static String ask(DatagramSocket socket, String address, int port) throws IOException {
+        send(socket, address, port);
         DatagramPacket answer = new DatagramPacket(new byte[100], 100);
         socket.receive(answer);
         if (!answer.getAddress().equals(InetAddress.ofLiteral(address))) {

@@ -3,8 +3,11 @@ package io.skep.network.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.NodeCondition;
+import io.skep.common.NodeConditions;
 import io.skep.network.kernel.Differences;
 import io.skep.network.kernel.FilterComparison;
+import io.skep.network.kernel.Firewall;
 import io.skep.network.kernel.PortReservations;
 import io.skep.network.kernel.Subnet;
 import io.skep.network.service.Machines.Connection;
@@ -14,6 +17,7 @@ import io.skep.network.service.ServiceNetwork.Port;
 import io.skep.network.service.ServiceNetwork.Task;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,11 +26,15 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,6 +52,7 @@ final class RoutingMeshTest {
     @TempDir
     private Path folder;
 
+    private final NodeConditions conditions = new NodeConditions(InstantSource.system());
     private Machines machines;
     private RoutingMesh a;
     private RoutingMesh b;
@@ -66,13 +75,33 @@ final class RoutingMeshTest {
         machines.plug(task, "eth1", "172.18.0.3/16", name, "gateway");
         machines.run(task, "ip route add default via 172.18.0.1");
         machines.serve(task, 80);
-        RoutingMesh mesh = new RoutingMesh(machines.get(name), new PortReservations(machines.get(name)), Runnable::run);
+        RoutingMesh mesh = mesh(name);
         join(mesh, number);
         return mesh;
     }
 
+    private RoutingMesh mesh(String host) throws IOException {
+        return new RoutingMesh(machines.get(host), new PortReservations(machines.get(host)), conditions, Runnable::run);
+    }
+
+    private static Map<InetAddress, InetAddress> peers(InetAddress... ends) {
+        return Stream.of(ends).collect(Collectors.toMap(end -> end, end -> end));
+    }
+
+    /** Gives host a its namespace in the ingress network, as real nodes have one. */
+    private void addBalancer() throws IOException {
+        machines.bridge("overlay", "br0");
+        machines.plug("balancer", "eth0", "10.0.0.201/24", "overlay", "br0");
+        a.join(new Ingress(
+                Subnet.parse("10.0.0.201/24"),
+                InetAddress.ofLiteral("10.0.0.1"),
+                4789,
+                "gateway",
+                machines.get("balancer")));
+    }
+
     private static void join(RoutingMesh mesh, int number) throws IOException {
-        mesh.peers(Set.of(InetAddress.ofLiteral("10.0.0." + (3 - number))));
+        mesh.peers(peers(InetAddress.ofLiteral("10.0.0." + (3 - number))));
         mesh.join(new Ingress(
                 Subnet.parse("10.0.0.20" + number + "/24"),
                 InetAddress.ofLiteral("10.0.0." + number),
@@ -83,6 +112,8 @@ final class RoutingMeshTest {
 
     @AfterEach
     void end() throws Exception {
+        a.close();
+        b.close();
         machines.close();
     }
 
@@ -108,8 +139,8 @@ final class RoutingMeshTest {
 
     @Test
     void aTaskOnAnotherNodeSeesWhoAsks() throws IOException {
-        a.publish("web", PORTS, List.of(at(2, true)));
-        b.publish("web", PORTS, List.of(here(2, true)));
+        a.publish("s1", "web", PORTS, List.of(at(2, true)));
+        b.publish("s1", "web", PORTS, List.of(here(2, true)));
         for (String host : List.of("10.0.0.1", "10.0.0.2")) {
             assertThat(machines.ask("client", host, 8080)).isEqualTo("task-b 10.0.0.100");
             udp("client", host, "task-b 10.0.0.100");
@@ -141,11 +172,11 @@ final class RoutingMeshTest {
         RoutingMesh c = host("c", 3);
         InetAddress nodeA = InetAddress.ofLiteral("10.0.0.1");
         InetAddress nodeC = InetAddress.ofLiteral("10.0.0.3");
-        b.peers(Set.of(nodeA, nodeC));
-        c.peers(Set.of(nodeA, InetAddress.ofLiteral("10.0.0.2")));
-        a.publish("web", PORTS, List.of(at(2, true)));
-        b.publish("web", PORTS, List.of(here(2, true)));
-        c.publish("web", PORTS, List.of(at(2, true)));
+        b.peers(peers(nodeA, nodeC));
+        c.peers(peers(nodeA, InetAddress.ofLiteral("10.0.0.2")));
+        a.publish("s1", "web", PORTS, List.of(at(2, true)));
+        b.publish("s1", "web", PORTS, List.of(here(2, true)));
+        c.publish("s1", "web", PORTS, List.of(at(2, true)));
         try (Socket one = clientAtOnePort();
                 Socket other = clientAtOnePort()) {
             one.connect(new InetSocketAddress(nodeA, 8080), 5_000);
@@ -160,7 +191,7 @@ final class RoutingMeshTest {
 
     @Test
     void whoAsksBeforeTheNodeOfATaskLeadsToItIsAnsweredWhenItDoes() throws Exception {
-        a.publish("web", PORTS, List.of(at(2, true)));
+        a.publish("s1", "web", PORTS, List.of(at(2, true)));
         try (Socket socket = clientAtOnePort()) {
             FutureTask<String> answer = new FutureTask<>(() -> {
                 socket.connect(new InetSocketAddress(InetAddress.ofLiteral("10.0.0.1"), 8080), 5_000);
@@ -170,7 +201,7 @@ final class RoutingMeshTest {
             while (!machines.run("a", "cat /proc/net/nf_conntrack").contains("SYN_SENT")) {
                 assertThat(answer.isDone()).isFalse();
             }
-            b.publish("web", PORTS, List.of(here(2, true)));
+            b.publish("s1", "web", PORTS, List.of(here(2, true)));
             assertThat(answer.get()).isEqualTo("task-b 10.0.0.100");
         }
     }
@@ -180,8 +211,8 @@ final class RoutingMeshTest {
         machines.run("a", "ip address add fd00::1/64 dev eth0 nodad");
         machines.run("a", "ip address add fd00::2/64 dev eth0 nodad");
         machines.run("client", "ip address add fd00::100/64 dev eth0 nodad");
-        a.publish("web", PORTS, List.of(at(2, true)));
-        b.publish("web", PORTS, List.of(here(2, true)));
+        a.publish("s1", "web", PORTS, List.of(at(2, true)));
+        b.publish("s1", "web", PORTS, List.of(here(2, true)));
         assertThat(machines.ask("client", "fd00::1", 8080)).isEqualTo("task-b 10.0.0.1");
         assertThat(machines.ask("a", "::1", 8080)).isEqualTo("task-b 10.0.0.1");
         // A client that says nothing and tells so at once.
@@ -196,7 +227,7 @@ final class RoutingMeshTest {
 
     @Test
     void aTaskOnTheSameNodeSeesWhoAsks() throws IOException {
-        a.publish("web", PORTS, List.of(here(1, true)));
+        a.publish("s1", "web", PORTS, List.of(here(1, true)));
         assertThat(machines.ask("client", "10.0.0.1", 8080)).isEqualTo("task-a 10.0.0.100");
         udp("client", "10.0.0.1", "task-a 10.0.0.100");
         assertThat(machines.ask("a", "10.0.0.1", 8080)).startsWith("task-a ");
@@ -207,29 +238,29 @@ final class RoutingMeshTest {
     @Test
     void tasksTakeTurnsAndLeaveWithoutALoss() throws IOException {
         List<Task> both = List.of(here(1, true), at(2, true));
-        a.publish("web", PORTS, both);
-        b.publish("web", PORTS, List.of(here(2, true)));
+        a.publish("s1", "web", PORTS, both);
+        b.publish("s1", "web", PORTS, List.of(here(2, true)));
         assertThat(List.of(machines.ask("client", "10.0.0.1", 8080), machines.ask("client", "10.0.0.1", 8080)))
                 .containsExactlyInAnyOrder("task-a 10.0.0.100", "task-b 10.0.0.100");
-        a.publish("web", PORTS, List.of(here(1, false), at(2, true)));
+        a.publish("s1", "web", PORTS, List.of(here(1, false), at(2, true)));
         try (Connection connection = machines.connect("client", "10.0.0.1", 8080);
                 DatagramSocket socket = machines.datagrams("client")) {
             assertThat(connection.first).startsWith("task-b");
             assertThat(Machines.ask(socket, "10.0.0.1", 8080)).startsWith("task-b");
-            a.publish("web", PORTS, List.of(here(1, true), at(2, false)));
+            a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, false)));
             assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("task-a");
             assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("task-a");
             assertThat(connection.say("still there")).isEqualTo("still there");
             // The engine ends; what it made works on, and the next one takes it over.
             a.close();
             assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("task-a");
-            a = new RoutingMesh(machines.get("a"), new PortReservations(machines.get("a")), Runnable::run);
-            a.publish("web", PORTS, List.of(at(2, true)));
+            a = mesh("a");
+            a.publish("s1", "web", PORTS, List.of(at(2, true)));
             join(a, 1);
             assertThat(connection.say("again")).isEqualTo("again");
             assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("task-b");
             // The task is gone: who has a connection to it learns that, and packets go to another one.
-            a.publish("web", PORTS, List.of(here(1, true)));
+            a.publish("s1", "web", PORTS, List.of(here(1, true)));
             assertThatThrownBy(() -> connection.say("gone")).isInstanceOf(IOException.class);
             assertThat(Machines.ask(socket, "10.0.0.1", 8080)).startsWith("task-a");
         }
@@ -237,47 +268,213 @@ final class RoutingMeshTest {
 
     @Test
     void aServiceWithoutTasksRefusesAndItsPortIsFreeWhenItGoes() throws IOException {
-        a.publish("web", PORTS, List.of(at(2, false)));
+        a.publish("s1", "web", PORTS, List.of(at(2, false)));
         assertThatThrownBy(() -> machines.ask("client", "10.0.0.1", 8080)).isInstanceOf(ConnectException.class);
         assertThatThrownBy(() -> machines.get("a").run(() -> new ServerSocket(8080)))
                 .hasMessageContaining("in use");
-        a.unpublish("web");
+        a.unpublish("s1");
         machines.get("a").run(() -> new ServerSocket(8080)).close();
     }
 
     @Test
     void aPortOfAnotherProgramIsLeftToIt() throws IOException {
         machines.serve("a", 8080);
-        a.publish("web", List.of(new Port("tcp", 8080, 80), new Port("tcp", 8081, 80)), List.of(here(1, true)));
+        a.publish("s1", "web", List.of(new Port("tcp", 8080, 80), new Port("tcp", 8081, 80)), List.of(here(1, true)));
         assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("a ");
         assertThat(machines.ask("client", "10.0.0.1", 8081)).startsWith("task-a ");
     }
 
     @Test
+    void aPortConflictIsReportedAffectsOneNodeAndEndsWithTheOtherProcess() throws Exception {
+        CountDownLatch resolved = new CountDownLatch(1);
+        try (ServerSocket _ = machines.get("a").run(() -> new ServerSocket(8080))) {
+            a.publish("s1", "web", PORTS, List.of(here(1, true)));
+            b.publish("s1", "web", PORTS, List.of(at(1, true)));
+            assertThat(machines.ask("client", "10.0.0.2", 8080)).isEqualTo("task-a 10.0.0.100");
+            assertThat(conditions.all()).singleElement().satisfies(active -> {
+                assertThat(active.condition().type()).isEqualTo(NodeCondition.Type.PORT_CONFLICT);
+                assertThat(active.condition().message())
+                        .contains("port 8080/tcp of service web", "address already in use by ");
+            });
+            var _ = conditions.listen((_, _) -> resolved.countDown());
+        }
+        resolved.await();
+        assertThat(conditions.all()).isEmpty();
+        // Waits for the update that cleared the condition.
+        assertThat(differences()).isEmpty();
+        assertThat(machines.ask("client", "10.0.0.1", 8080)).isEqualTo("task-a 10.0.0.100");
+    }
+
+    @Test
+    void containersAtIsolatedPortsReachPublishedPortsOfTheirOwnNode() throws IOException {
+        addBalancer();
+        machines.plug("other", "eth1", "172.18.0.4/16", "a", "gateway");
+        machines.run("other", "ip route add default via 172.18.0.1");
+        machines.run("a", "bridge link set dev eth1-other isolated on");
+        machines.run("a", "bridge link set dev eth1-task-a isolated on");
+        a.publish("s1", "web", PORTS, List.of(here(1, true)));
+        InetAddress task = InetAddress.ofLiteral("172.18.0.3");
+        // A port in host mode.
+        new Firewall(
+                        machines.get("a"),
+                        "engine",
+                        () -> new Firewall.Rules(
+                                List.of(new Firewall.Bridge(
+                                        "gateway", List.of(Subnet.parse("172.18.0.1/16")), false, true)),
+                                List.of(new Firewall.Published(
+                                        "tcp", InetAddress.ofLiteral("0.0.0.0"), 9090, task, 80)),
+                                List.of()))
+                .apply();
+        for (int filtered : new int[] {1, 0}) {
+            machines.run("a", "sysctl -e -w net.bridge.bridge-nf-call-iptables=" + filtered);
+            for (String from : List.of("other", "task-a")) {
+                for (String address : List.of("10.0.0.1", "172.18.0.1")) {
+                    assertThat(machines.ask(from, address, 8080)).isEqualTo("task-a 172.18.0.1");
+                    assertThat(machines.ask(from, address, 9090)).isEqualTo("task-a 172.18.0.1");
+                    udp(from, address, "task-a 172.18.0.1");
+                }
+            }
+        }
+        try (Connection connection = machines.connect("other", "10.0.0.1", 8080)) {
+            String much = "x".repeat(300_000);
+            assertThat(connection.say(much)).isEqualTo(much);
+        }
+        assertThat(machines.isDropped("other", "172.18.0.3", 80)).isTrue();
+    }
+
+    @Test
+    void aNodeReachesItsOwnTaskThroughAnotherNode() throws IOException {
+        machines.run("a", "ip address add 192.168.9.1/24 dev eth0");
+        machines.run("b", "ip address add 192.168.9.2/24 dev eth0");
+        b.peers(Map.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral("192.168.9.1")));
+        a.publish("s1", "web", PORTS, List.of(here(1, true)));
+        b.publish("s1", "web", PORTS, List.of(at(1, true)));
+        for (String address : List.of("10.0.0.2", "192.168.9.2")) {
+            assertThat(machines.ask("a", address, 8080)).startsWith("task-a ");
+            udp("a", address, "task-a 250.0.0.202");
+        }
+    }
+
+    @Test
+    void aUdpFlowThatBeganBetweenTwoTasksReachesTheNewOne() throws IOException {
+        b.publish("s1", "web", PORTS, List.of(here(2, true)));
+        a.publish("s1", "web", PORTS, List.of(here(1, true)));
+        try (DatagramSocket socket = machines.datagrams("client")) {
+            assertThat(Machines.ask(socket, "10.0.0.1", 8080)).startsWith("task-a");
+            a.unpublish("s1");
+            Machines.send(socket, "10.0.0.1", 8080);
+            a.publish("s1", "web", PORTS, List.of(at(2, true)));
+            assertThat(Machines.ask(socket, "10.0.0.1", 8080)).startsWith("task-b");
+        }
+    }
+
+    @Test
+    void aLostSynIsNotRetransmittedToATaskThatStops() throws Exception {
+        a.publish("s1", "web", PORTS, List.of(at(2, true)));
+        b.publish("s1", "web", PORTS, List.of(here(2, true)));
+        machines.nft("task-b", "table ip loss { chain in { type filter hook input priority 0; drop; }; }");
+        FutureTask<String> answer = new FutureTask<>(() -> machines.ask("client", "10.0.0.1", 8080));
+        Thread.ofPlatform().start(answer);
+        while (!machines.run("a", "cat /proc/net/nf_conntrack").contains("SYN_SENT")) {
+            assertThat(answer.isDone()).isFalse();
+        }
+        a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, false)));
+        // The task has no connection to wait for: its process exits while its address is still there.
+        machines.nft("task-b", "insert rule ip loss in meta l4proto tcp reject with tcp reset");
+        assertThat(answer.get()).startsWith("task-a ");
+    }
+
+    @Test
+    void theTunnelLeadsToNothingButPublishedPorts() throws IOException {
+        machines.serve("a", 22);
+        machines.run("b", "ip route add 10.0.0.1/32 via 252.0.0.1 dev skep-mesh table 7");
+        machines.run("b", "ip route add 172.18.0.3/32 via 252.0.0.1 dev skep-mesh table 7");
+        machines.run("b", "ip rule add ipproto tcp table 7");
+        assertThat(machines.isDropped("b", "10.0.0.1", 22)).isTrue();
+        assertThat(machines.isDropped("b", "172.18.0.3", 80)).isTrue();
+        // Untracked, so that only the rule for loopback addresses stands between the packet and the socket.
+        machines.nft(
+                "a", "table ip t { chain c { type filter hook prerouting priority -400; udp dport 53 notrack; }; }");
+        machines.nft(
+                "b",
+                "table ip t { chain c { type filter hook postrouting priority 200; udp dport 53 ip daddr set 127.0.0.1; }; }");
+        try (DatagramSocket local =
+                        machines.get("a").run(() -> new DatagramSocket(53, InetAddress.ofLiteral("127.0.0.1")));
+                DatagramSocket remote = machines.datagrams("b")) {
+            Machines.send(remote, "252.0.0.1", 53);
+            local.setSoTimeout(200);
+            assertThatThrownBy(() -> local.receive(new DatagramPacket(new byte[1], 1)))
+                    .hasMessageContaining("timed out");
+        }
+    }
+
+    @Test
+    void whatSomebodyBreaksIsRepaired() throws IOException {
+        addBalancer();
+        a.publish("s1", "web", PORTS, List.of(here(1, true)));
+        b.publish("s1", "web", PORTS, List.of(at(1, true)));
+        assertThat(repair()).isEmpty();
+        for (String damage : List.of(
+                "nft flush ruleset",
+                "ip rule delete pref 5170",
+                "ip link delete skep-mesh",
+                "ip link set skep-mesh down",
+                "ip link delete skep-stock",
+                "ip link delete skep-stock0",
+                "ip route flush table " + 0x5a000002,
+                "ip neighbour add 250.0.0.9 lladdr 02:5b:0a:00:00:09 dev skep-mesh nud permanent",
+                "sysctl -w net.ipv4.conf.skep-mesh.rp_filter=1")) {
+            machines.run("a", damage);
+            assertThat(repair()).as(damage).isNotEmpty().allMatch(repair -> repair.failure() == null);
+            assertThat(machines.ask("client", "10.0.0.2", 8080)).as(damage).isEqualTo("task-a 10.0.0.100");
+            assertThat(machines.ask("task-a", "10.0.0.1", 8080)).as(damage).startsWith("task-a ");
+        }
+        assertThat(differences()).isEmpty();
+    }
+
+    @Test
+    void rulesOfAnOlderVersionAreMarkedForNetworkd() throws IOException {
+        a.close();
+        machines.run("a", "ip rule delete pref 5170");
+        machines.run("a", "ip rule add pref 5170 fwmark 0x5a000002 iif gateway table " + 0x5a000002);
+        a = mesh("a");
+        join(a, 1);
+        assertThat(machines.run("a", "ip -d rule show pref 5170").lines())
+                .singleElement()
+                .asString()
+                .contains("proto kernel");
+    }
+
+    private List<Differences.Repair> repair() throws IOException {
+        Differences differences = Differences.repairing(Map.of(), true, _ -> true);
+        try (FilterComparison comparison = new FilterComparison(folder.resolve("drafts"), differences)) {
+            a.compare(comparison);
+        }
+        return differences.repairs();
+    }
+
+    @Test
     void aTaskOnAStockEngineIsReachedByTheIngressNetwork() throws IOException {
-        machines.bridge("overlay", "br0");
-        machines.plug("balancer", "eth0", "10.0.0.201/24", "overlay", "br0");
+        addBalancer();
         machines.plug("stock", "eth0", "10.0.0.150/24", "overlay", "br0");
         machines.serve("stock", 8080);
-        a.join(new Ingress(
-                Subnet.parse("10.0.0.201/24"),
-                InetAddress.ofLiteral("10.0.0.1"),
-                4789,
-                "gateway",
-                machines.get("balancer")));
-        a.publish("web", PORTS, List.of(new Task(InetAddress.ofLiteral("10.0.0.150"), true, new Place.Stock())));
+        a.publish("s1", "web", PORTS, List.of(new Task(InetAddress.ofLiteral("10.0.0.150"), true, new Place.Stock())));
         for (String from : List.of("client", "a", "task-a")) {
             assertThat(machines.ask(from, "10.0.0.1", 8080)).isEqualTo("stock 10.0.0.201");
             udp(from, "10.0.0.1", "stock 10.0.0.201");
         }
         assertThat(machines.ask("a", "127.0.0.1", 8080)).isEqualTo("stock 10.0.0.201");
+        // The way into the ingress network is for published ports only, and there is none out of it.
+        assertThat(machines.isDropped("task-a", "251.0.0.150", 8080)).isTrue();
+        machines.run("stock", "ip route add default via 10.0.0.201");
+        assertThat(machines.isDropped("stock", "253.18.0.3", 80)).isTrue();
         a.leave();
         assertThat(state()).noneMatch(line -> line.contains("skep"));
     }
 
     @Test
     void whatSomebodyBreaksIsNamed() throws IOException {
-        a.publish("web", PORTS, List.of(here(1, true), at(2, true)));
+        a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, true)));
         assertThat(differences()).isEmpty();
         machines.run("a", "nft flush chain ip skep_mesh forward");
         machines.run("a", "ip rule delete pref 5170");
@@ -305,11 +502,11 @@ final class RoutingMeshTest {
     @Test
     void nothingIsLeftWhenTheNodeLeaves() throws IOException {
         Set<String> joined = state();
-        a.publish("web", PORTS, List.of(here(1, true), at(2, true)));
+        a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, true)));
         assertThat(state()).contains("250.0.0.102 dev skep-mesh lladdr 02:5b:0a:00:00:02 PERMANENT");
-        a.unpublish("web");
+        a.unpublish("s1");
         assertThat(state()).containsExactlyElementsOf(joined);
-        a.peers(Set.of());
+        a.peers(peers());
         assertThat(joined).anyMatch(RoutingMeshTest::isOfOtherHost);
         assertThat(state()).noneMatch(RoutingMeshTest::isOfOtherHost);
         a.leave();

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -173,6 +174,58 @@ final class ServiceAddressesTest {
         try (DatagramSocket socket = machines.datagrams("client")) {
             assertThat(Machines.ask(socket, "10.9.0.11", 8080)).isEqualTo("task1 10.9.0.2");
         }
+    }
+
+    private void attachToIngress(String machine, String address, Port... ports) throws IOException {
+        addresses.attach(
+                machine,
+                new Attachment(machines.get(machine), Set.of(), InetAddress.ofLiteral(address), List.of(ports)));
+    }
+
+    @Test
+    void theIngressNetworkCarriesOnlyPublishedPorts() throws IOException {
+        machines.serve("task1", 5432);
+        attachToIngress("task1", "10.9.0.11");
+        assertThat(machines.isDropped("client", "10.9.0.11", 80)).isTrue();
+        attachToIngress("task1", "10.9.0.11", new Port("tcp", 8080, 80));
+        assertThat(machines.ask("client", "10.9.0.11", 8080)).isEqualTo("task1 10.9.0.2");
+        assertThat(machines.isDropped("client", "10.9.0.11", 5432)).isTrue();
+        try (DatagramSocket socket = machines.datagrams("client")) {
+            socket.setSoTimeout(200);
+            for (String address : List.of("10.9.0.11", "10.9.0.255")) {
+                assertThatThrownBy(() -> Machines.ask(socket, address, 5432)).hasMessageContaining("timed out");
+            }
+        }
+        // task2 has no rules, like a task on a node of an older version.
+        assertThat(machines.isDropped("task1", "10.9.0.12", 80)).isTrue();
+        assertThat(machines.ask("task1", "10.9.0.11", 5432)).isEqualTo("task1 10.9.0.11");
+        machines.run("client", "busybox ping -c1 10.9.0.11");
+    }
+
+    @Test
+    void aUdpFlowThatBeganWithoutTheServiceReachesItsFirstTask() throws IOException {
+        addresses.put("net", InetAddress.ofLiteral("10.9.0.101"), List.of(task(2, true)));
+        attach("client");
+        try (DatagramSocket socket = machines.datagrams("client")) {
+            Machines.send(socket, SERVICE, 80);
+            tasks(task(1, true));
+            assertThat(Machines.ask(socket, SERVICE, 80)).isEqualTo("task1 10.9.0.2");
+        }
+    }
+
+    @Test
+    void aLostSynIsNotRetransmittedToATaskThatStops() throws Exception {
+        tasks(task(1, true));
+        attach("client");
+        machines.nft("task1", "table ip loss { chain in { type filter hook input priority 0; drop; }; }");
+        FutureTask<String> answer = new FutureTask<>(() -> machines.ask("client", SERVICE, 80));
+        Thread.ofPlatform().start(answer);
+        while (!machines.run("client", "cat /proc/net/nf_conntrack").contains("SYN_SENT")) {
+            assertThat(answer.isDone()).isFalse();
+        }
+        tasks(task(1, false), task(2, true));
+        machines.nft("task1", "insert rule ip loss in meta l4proto tcp reject with tcp reset");
+        assertThat(answer.get()).startsWith("task2 ");
     }
 
     @Test

@@ -1,0 +1,79 @@
+package io.skep.network;
+
+import io.skep.network.NetworkFiles.Resolver;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The DNS configuration of the host. It is read at each use, as the C library does, because DHCP clients and VPNs
+ * change it while containers run.
+ *
+ * @param file the host's resolv.conf
+ * @param systemdFile lists the servers behind systemd-resolved's stub
+ */
+record HostResolver(Path file, Path systemdFile) {
+    static final HostResolver SYSTEM =
+            new HostResolver(Path.of("/etc/resolv.conf"), Path.of("/run/systemd/resolve/resolv.conf"));
+
+    private static final Logger LOG = LoggerFactory.getLogger(HostResolver.class);
+
+    /** For clients in the host's network namespace: a local stub is kept, as only it knows split DNS. */
+    Resolver local() throws IOException {
+        Resolver host = read(file);
+        return host.servers().isEmpty() ? behindStub(host) : host;
+    }
+
+    /** For clients that cannot reach the host's loopback. */
+    Resolver uplink() throws IOException {
+        Resolver host = read(file);
+        return host.servers().stream().allMatch(NetworkFiles::isLoopback) ? behindStub(host) : host;
+    }
+
+    /** The servers of {@link #local}; none if the file cannot be read. */
+    List<InetAddress> localServers() {
+        try {
+            return addresses(local().servers());
+        } catch (IOException e) {
+            LOG.debug("dns: failed to read {}: {}", file, e.getMessage());
+            return List.of();
+        }
+    }
+
+    /** Parses server addresses and skips invalid ones. */
+    static List<InetAddress> addresses(List<String> servers) {
+        List<InetAddress> addresses = new ArrayList<>();
+        for (String server : servers) {
+            try {
+                addresses.add(InetAddress.ofLiteral(server));
+            } catch (IllegalArgumentException e) {
+                LOG.debug("dns: ignoring server {}: {}", server, e.getMessage());
+            }
+        }
+        return addresses;
+    }
+
+    private Resolver behindStub(Resolver host) throws IOException {
+        return Files.exists(systemdFile)
+                ? new Resolver(read(systemdFile).servers(), host.search(), host.options())
+                : host;
+    }
+
+    private static Resolver read(Path file) throws IOException {
+        try {
+            // Comments may be in any encoding.
+            return Resolver.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+                    .lines()
+                    .toList());
+        } catch (NoSuchFileException e) {
+            return Resolver.parse(List.of());
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package io.skep.network.service;
+
+import io.skep.network.kernel.Subnet;
+import io.skep.network.service.ServiceNetwork.Ingress;
+import java.net.InetAddress;
+
+/** The fixed part of the nftables table of the {@link RoutingMesh}, which fills its maps and sets. */
+final class MeshRules {
+    private static final String BASE = """
+             map ports { type inet_proto . inet_service : verdict; }
+             map here { type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service; }
+             map hosts { type ether_addr : mark; }
+             map zones { typeof ether saddr : ct zone; }
+             set closed { type inet_proto . inet_service; }
+             # Clients that are the node of their task: it would not route the reply to its own address back here.
+             set returning { type ipv4_addr . ipv4_addr; }
+             chain zone {
+              type filter hook prerouting priority raw;
+              # With route_localnet the kernel would let these reach what listens on the host's loopback only.
+              iifname { "LINK", "STOCK" } ip daddr 127.0.0.0/8 drop
+              iifname { "LINK", "STOCK" } ip saddr 127.0.0.0/8 drop
+              iifname "LINK" ct original zone set ether saddr map @zones
+             }
+             chain origin {
+              type filter hook prerouting priority mangle;
+              iifname "LINK" ct state new ct mark set ether saddr map @hosts
+              iifname "BRIDGE" ct direction reply ct original ip daddr 250.0.0.0/8 meta mark set ct mark
+             }
+             chain prerouting {
+              type nat hook prerouting priority -101;
+              iifname "LINK" dnat ip addr . port to ip daddr . meta l4proto . th dport map @here
+              iifname "LINK" ip daddr PROBED icmp type echo-request dnat to BALANCER
+              iifname "LINK" drop
+              fib daddr type local meta l4proto . th dport vmap @ports
+             }
+             chain output {
+              type nat hook output priority -101;
+              fib daddr type local meta l4proto . th dport vmap @ports
+             }
+             chain postrouting {
+              type nat hook postrouting priority 99;
+              oifname "LINK" ip saddr 127.0.0.0/8 HOST
+              oifname "LINK" ip saddr SUBNET masquerade
+              oifname "LINK" ip saddr . ip daddr @returning masquerade
+              oifname "STOCK" masquerade
+              oifname "BRIDGE" ct status dnat ip saddr { 127.0.0.0/8, BALANCER } masquerade
+              oifname "BRIDGE" ip saddr SUBNET ct status dnat masquerade
+             }
+             # The host's own firewall lets these links through, so only published ports may pass here.
+             chain forward {
+              type filter hook forward priority filter;
+              oifname "LINK" tcp flags syn tcp option maxseg size set rt mtu
+              ct status dnat accept
+              iifname { "LINK", "STOCK" } drop
+              oifname { "LINK", "STOCK" } drop
+             }
+             chain input {
+              type filter hook input priority filter;
+              meta l4proto . th dport @closed meta l4proto tcp reject with tcp reset
+              meta l4proto . th dport @closed reject
+             }
+            """;
+
+    /** See {@link StockTasks} for the detour that these rules start and end. */
+    private static final String HAIRPIN = """
+             chain hairpin {
+              type filter hook prerouting priority -90;
+              iifname "BRIDGE" ct state new ct status dnat ip daddr SUBNET ct mark set MARK
+              iifname "BRIDGE" ct direction original ct mark MARK meta mark set MARK
+             }
+             chain hairpin-return {
+              type nat hook prerouting priority -102;
+              iifname "STOCK" ip saddr BALANCER dnat ip prefix to ip daddr map { ALIASES : SUBNET }
+             }
+            """;
+
+    private MeshRules() {}
+
+    /**
+     * Returns the chains, maps and sets.
+     *
+     * @param subnet of the gateway bridge
+     */
+    static String text(Ingress ingress, Subnet subnet) {
+        InetAddress end = ingress.tunnelEnd();
+        // Tasks see this host's usual address, rather than its 127.0.0.1.
+        String host = end.getAddress().length == 4 ? "snat to " + Subnet.text(end) : "masquerade";
+        return (ingress.balancer() == null ? BASE : BASE + HAIRPIN)
+                .replace("LINK", RoutingMesh.LINK)
+                .replace("SUBNET", subnet.toString())
+                .replace("ALIASES", StockTasks.aliases(subnet).toString())
+                .replace("STOCK", StockTasks.LINK)
+                .replace("BALANCER", Subnet.text(StockTasks.BALANCER))
+                .replace("PROBED", Subnet.text(RoutingMesh.hostAddress(end)))
+                .replace("MARK", "0x" + Integer.toHexString(RoutingMesh.HAIRPIN_MARK))
+                .replace("HOST", host)
+                .replace("BRIDGE", ingress.bridge());
+    }
+}

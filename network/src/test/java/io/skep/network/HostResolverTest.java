@@ -1,0 +1,119 @@
+package io.skep.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.record.HostConfig;
+import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.names.DnsClient;
+import io.skep.network.names.DnsServer;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which of the host's DNS servers containers use. */
+@Timeout(60)
+final class HostResolverTest {
+    @TempDir
+    private Path folder;
+
+    private NetworkFiles files() {
+        ContainerRecords none = new ContainerRecords() {
+            @Override
+            public Path of(String id) {
+                return folder.resolve(id);
+            }
+
+            @Override
+            public ContainerRecord read(String id) {
+                return ContainerRecord.getDefaultInstance();
+            }
+        };
+        return new NetworkFiles(
+                none, NetworkSettings.USUAL, new HostResolver(folder.resolve("resolv.conf"), folder.resolve("uplink")));
+    }
+
+    private static final class NoNames implements DnsServer.Names {
+        @Override
+        public Optional<List<InetAddress>> addresses(String name) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<String> name(InetAddress address) {
+            return Optional.empty();
+        }
+    }
+
+    /** Answers every query with its own address. */
+    private static DatagramSocket server(NetworkNamespace host, InetAddress address) throws IOException {
+        DatagramSocket socket = host.run(() -> new DatagramSocket(53, address));
+        Thread.ofPlatform().daemon().start(() -> {
+            try {
+                while (true) {
+                    DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+                    socket.receive(packet);
+                    ByteBuffer answer = ByteBuffer.wrap(packet.getData())
+                            .put(2, (byte) 0x81)
+                            .putShort(6, (short) 1)
+                            .position(packet.getLength())
+                            .put(new byte[] {(byte) 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 9, 0, 4})
+                            .put(address.getAddress());
+                    packet.setLength(answer.position());
+                    socket.send(packet);
+                }
+            } catch (IOException e) {
+                // Closed by the test.
+            }
+        });
+        return socket;
+    }
+
+    @Test
+    void theEmbeddedServerForwardsToTheStubAndFollowsChanges() throws IOException {
+        NetworkNamespace host = NetworkNamespace.create(folder.resolve("host"));
+        NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
+        InetAddress stub = InetAddress.ofLiteral("127.0.0.53");
+        InetAddress other = InetAddress.ofLiteral("127.0.0.2");
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+                DatagramSocket _ = server(host, stub);
+                DatagramSocket _ = server(host, other);
+                DnsServer _ = new DnsServer(
+                        container, new NoNames(), files().upstreams(List.of(), container, host), false, executor);
+                DnsClient client = new DnsClient(container)) {
+            // Before DHCP there is no file.
+            assertThat(client.addresses("example.test")).contains(Set.of());
+            Files.writeString(folder.resolve("uplink"), "nameserver 127.0.0.2\n");
+            Files.writeString(folder.resolve("resolv.conf"), "nameserver 127.0.0.53\n");
+            assertThat(client.addresses("example.test")).contains(Set.of(stub));
+            Files.writeString(folder.resolve("resolv.conf"), "nameserver 127.0.0.2\n");
+            assertThat(client.addresses("example.test")).contains(Set.of(other));
+        } finally {
+            NetworkNamespace.delete(folder.resolve("container"));
+            NetworkNamespace.delete(folder.resolve("host"));
+        }
+    }
+
+    @Test
+    void onlyContainersInTheHostNetworkGetTheStubInTheirFile() throws IOException {
+        Files.writeString(folder.resolve("resolv.conf"), "nameserver 127.0.0.53\n");
+        Files.writeString(folder.resolve("uplink"), "nameserver 192.168.1.1\n");
+        assertThat(files().resolver(HostConfig.getDefaultInstance()).servers()).containsExactly("192.168.1.1");
+        assertThat(files().resolver(
+                                HostConfig.newBuilder().setNetworkMode("host").build())
+                        .servers())
+                .containsExactly("127.0.0.53");
+    }
+}

@@ -11,7 +11,6 @@ import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
 import io.skep.wire.ApiCaller;
-import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.RemoveConfigRequest;
 import io.skep.wire.RemoveNetworkRequest;
@@ -20,8 +19,11 @@ import io.skep.wire.RemoveServiceRequest;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.UpdateServiceRequest;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,9 @@ final class AccessCheck {
     private static final Set<String> LOOKS = Set.of("ls", "ps", "inspect", "logs", "stats", "services", "config");
     private static final Set<String> INSIDE = Set.of("exec", "attach", "cp", "top", "diff", "export");
     private static final Set<String> LIFE = Set.of("start", "stop", "restart", "kill", "pause", "unpause");
+    private static final Set<String> LISTED =
+            Set.of("service", "stack", "container", "secret", "config", "network", "node");
+    private static final Map<String, String> ALIASES = Map.of("remove", "rm", "list", "ls");
 
     private final ClusterState whole;
     private final ApiCaller caller;
@@ -41,14 +46,25 @@ final class AccessCheck {
 
     /** @param words such as {@code service rm shop_web} */
     AccessCheck(ClusterState whole, ApiCaller caller, List<String> words) {
-        if (words.size() != 3) {
+        List<String> parts = new ArrayList<>(words);
+        if (!parts.isEmpty() && parts.getFirst().equals("docker")) {
+            parts.removeFirst();
+        }
+        if (parts.size() == 2 && Set.of("ls", "list").contains(parts.getLast())) {
+            parts.add("");
+        }
+        // "docker exec NAME" is short for "docker container exec NAME".
+        if (parts.size() == 2 && Stream.of(LOOKS, INSIDE, LIFE).anyMatch(verbs -> verbs.contains(parts.getFirst()))) {
+            parts.addFirst("container");
+        }
+        if (parts.size() != 3) {
             throw new ApiException(400, "what shall be checked? Give a command and its object: service rm shop_web");
         }
         this.whole = whole;
         this.caller = caller;
-        this.type = words.get(0);
-        this.verb = words.get(1);
-        this.name = words.get(2);
+        this.type = parts.get(0);
+        this.verb = ALIASES.getOrDefault(parts.get(1), parts.get(1));
+        this.name = parts.get(2);
     }
 
     /**
@@ -74,18 +90,14 @@ final class AccessCheck {
     }
 
     private @Nullable String refusal(Access access) {
-        ClusterState state = whole.seenBy(new ClusterState.View() {
-            @Override
-            @SuppressWarnings("unchecked")
-            public <T extends Message> T shown(Kind<T> kind, T object) {
-                return object instanceof Cluster cluster
-                        ? (T) cluster.toBuilder().setAccess(access).build()
-                        : object;
-            }
-        });
         Rights rights = Rights.of(access, caller);
         if (rights.isAdministrator()) {
             return null;
+        }
+        if (name.isEmpty()) {
+            return LISTED.contains(type)
+                    ? atLeast(rights, rights.highest(), Role.VIEWER)
+                    : rights.who() + " may not do this: it is for administrators";
         }
         if (type.equals("stack")) {
             Annotations stack =
@@ -93,7 +105,7 @@ final class AccessCheck {
             return atLeast(rights, rights.over(stack), LOOKS.contains(verb) ? Role.VIEWER : Role.OPERATOR);
         }
         try {
-            return refusal(state, rights, Sight.of(state, rights));
+            return refusal(rights, Sight.of(whole, rights));
         } catch (ApiException e) {
             if (e.status() == 404) {
                 return rights.who() + " may not know of " + type + " " + name + ", or there is none";
@@ -102,9 +114,9 @@ final class AccessCheck {
         }
     }
 
-    private @Nullable String refusal(ClusterState state, Rights rights, ClusterState seen) {
+    private @Nullable String refusal(Rights rights, ClusterState seen) {
         if (type.equals("task") || type.equals("container")) {
-            return ofTask(state, rights, seen);
+            return ofTask(whole, rights, seen);
         }
         Kind<?> kind = switch (type) {
             case "service" -> Kind.SERVICE;
@@ -118,8 +130,11 @@ final class AccessCheck {
                         "\"" + type + "\" cannot be checked: give service, stack, task, container, secret, config,"
                                 + " network or node");
         };
+        if (verb.equals("create")) {
+            return creation(rights);
+        }
         String id = idOf(seen, kind);
-        return LOOKS.contains(verb) ? null : of(state, command(state, id));
+        return LOOKS.contains(verb) ? null : of(rights, command(whole, id));
     }
 
     private <T extends Message> String idOf(ClusterState seen, Kind<T> kind) {
@@ -148,10 +163,33 @@ final class AccessCheck {
         return CommandRules.refusalInside(state, rights, task);
     }
 
-    private @Nullable String of(ClusterState state, Command.Builder command) {
-        CommandRules.Refusal refusal =
-                CommandRules.refusal(state, command.setCaller(caller).build());
+    private @Nullable String of(Rights rights, Command.Builder command) {
+        CommandRules.Refusal refusal = CommandRules.refusal(whole, rights, command.build());
         return refusal == null ? null : refusal.text();
+    }
+
+    /** A name does not say where its stack's name ends, so each possible stack is tried, the shortest last. */
+    private @Nullable String creation(Rights rights) {
+        Annotations.Builder annotations = Annotations.newBuilder().setName(name);
+        String refusal = of(rights, create(annotations));
+        for (int end = name.length(); refusal != null && end > 0; end = name.lastIndexOf('_', end - 1)) {
+            refusal = of(rights, create(annotations.putLabels(Rights.STACK_LABEL, name.substring(0, end))));
+        }
+        return refusal;
+    }
+
+    private Command.Builder create(Annotations.Builder annotations) {
+        Command.Builder command = Command.newBuilder();
+        switch (type) {
+            case "service" -> command.getCreateServiceBuilder().getSpecBuilder().setAnnotations(annotations);
+            case "secret" -> command.getCreateSecretBuilder().getSpecBuilder().setAnnotations(annotations);
+            case "config" -> command.getCreateConfigBuilder().getSpecBuilder().setAnnotations(annotations);
+            case "network" -> command.getCreateNetworkBuilder().getSpecBuilder().setAnnotations(annotations);
+            default -> {
+                // An empty command is for administrators.
+            }
+        }
+        return command;
     }
 
     private Command.Builder command(ClusterState state, String id) {

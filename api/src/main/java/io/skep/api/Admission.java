@@ -2,10 +2,12 @@ package io.skep.api;
 
 import com.google.protobuf.ByteString;
 import io.netty.channel.Channel;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.skep.certs.ClientIdentity;
+import io.skep.control.access.RegistryAddresses;
 import io.skep.control.access.Rights;
 import io.skep.wire.Access;
 import io.skep.wire.ApiCaller;
@@ -87,31 +89,68 @@ final class Admission {
     }
 
     Reply answer(Channel channel, String method, String uri, HttpHeaders headers, ByteString body) {
-        return kept(channel, method, uri, body, router -> router.answer(method, uri, headers, body));
+        return kept(channel, method, uri, headers, body, router -> router.answer(method, uri, headers, body));
     }
 
     Reply answer(Channel channel, String method, String uri, HttpHeaders headers, InputStream input) {
-        return kept(channel, method, uri, ByteString.EMPTY, router -> router.answer(method, uri, headers, input));
+        return kept(
+                channel, method, uri, headers, ByteString.EMPTY, router -> router.answer(method, uri, headers, input));
     }
 
-    /** Answers, and writes down who changed what, once there are rules. */
-    private Reply kept(Channel channel, String method, String uri, ByteString body, Function<Router, Reply> answering) {
-        Router.Aim aim = node.access().getEnabled() ? local.aim(method, uri) : null;
-        if (aim == null || !AuditLog.isKept(aim.route())) {
-            return answer(channel, method, uri, answering);
+    /** Answers a request and writes it to the audit log. */
+    private Reply kept(
+            Channel channel,
+            String method,
+            String uri,
+            HttpHeaders headers,
+            ByteString body,
+            Function<Router, Reply> answering) {
+        Router.Aim aim = audited(channel, method, uri);
+        if (aim == null) {
+            return answer(channel, method, uri, headers, answering);
         }
         String object = AuditLog.object(node.cluster(), aim, body.toByteArray());
-        Reply reply = answer(channel, method, uri, answering);
+        Reply reply = answer(channel, method, uri, headers, answering);
         String from = channel.remoteAddress() instanceof InetSocketAddress address ? address.getHostString() : "";
         audit.add(caller(channel), from, aim.route(), object, reply.status());
         return reply;
     }
 
-    private Reply answer(Channel channel, String method, String uri, Function<Router, Reply> answering) {
+    /** Changes of the rules, and requests on scoped sockets, are audited even while access control is disabled. */
+    private Router.@Nullable Aim audited(Channel channel, String method, String uri) {
+        ApiCaller known = channel.attr(CALLER).get();
+        boolean enforced =
+                node.access().getEnabled() || (known != null && known.getName().startsWith(Rights.SOCKET));
+        Router.Aim aim = enforced || method.equals("POST") ? local.aim(method, uri) : null;
+        return aim != null
+                        && (enforced
+                                ? AuditLog.isKept(aim.route())
+                                : aim.route().equals(AuditLog.ACCESS_CHANGE))
+                ? aim
+                : null;
+    }
+
+    private Reply answer(
+            Channel channel, String method, String uri, HttpHeaders headers, Function<Router, Reply> answering) {
         try {
+            requireLoopbackName(channel, headers);
             return answering.apply(router(channel));
         } catch (ApiException e) {
             return local.failure(method, uri, e);
+        }
+    }
+
+    /** Otherwise an operator's service could reach any repository through a DNS name for the loopback address. */
+    private void requireLoopbackName(Channel channel, HttpHeaders headers) {
+        if (!Boolean.TRUE.equals(channel.attr(REGISTRY).get()) || !node.access().getEnabled()) {
+            return;
+        }
+        String host = headers.get(HttpHeaderNames.HOST, "localhost");
+        if (!RegistryAddresses.isLoopback(host)) {
+            throw new ApiException(
+                    403,
+                    "access denied: while access control is enabled, the cluster registry must be named localhost, not "
+                            + host);
         }
     }
 

@@ -36,6 +36,12 @@ public final class AuditLog {
     private static final long FILE_BYTES_MAX = 10L << 20;
     private static final int NAME_LENGTH_MAX = 256;
 
+    /** Holds the largest rule that can be granted. */
+    private static final int RULE_LENGTH_MAX = 32 << 10;
+
+    /** The route that changes the rules. */
+    static final String ACCESS_CHANGE = "POST /skep/access";
+
     /** They change nothing, whatever their method is and whoever may call them. */
     private static final Set<String> QUESTIONS = Set.of(
             "POST /skep/access/check",
@@ -90,28 +96,47 @@ public final class AuditLog {
             return bounded(name.equals(given) ? given : name + " (" + given + ")");
         }
         try {
-            if (body.length > 0 && JsonTree.read(body) instanceof Map<?, ?> document) {
-                return bounded(name(document));
-            }
-        } catch (IOException e) {
+            return body.length == 0 ? "" : object(aim.route(), JsonIn.parse(body));
+        } catch (ApiException e) {
             LOG.trace("a body that is no document names nothing", e);
+            return "";
         }
-        return "";
     }
 
-    private static String name(Map<?, ?> document) {
-        if (document.get("Grant") instanceof Map<?, ?> rule) {
-            return rule.get("Subject") + " " + rule.get("Role");
+    /** Reads the body as its endpoint does, so that no spelling of a key hides a change from the log. */
+    private static String object(String route, JsonIn body) {
+        if (route.equals(ACCESS_CHANGE)) {
+            return bounded(accessChange(body), RULE_LENGTH_MAX);
         }
-        if (document.get("RevokeCertificate") instanceof Map<?, ?> certificate) {
-            return "certificate " + certificate.get("Fingerprint");
+        if (route.equals("POST /skep/registry")) {
+            return bounded(
+                    body.has("Remove")
+                            ? "remove " + body.text("Remove")
+                            : "enabled: " + body.flag("Enabled")
+                                    + (body.flag("RemoveImages") ? ", remove all images" : ""));
         }
-        for (String key : List.of("Name", "Revoke")) {
-            if (document.get(key) instanceof String name) {
-                return name;
-            }
+        return bounded(body.text("Name"));
+    }
+
+    /** Describes a change in the arguments of {@code skep access}. */
+    private static String accessChange(JsonIn body) {
+        if (body.has("Grant")) {
+            JsonIn rule = body.object("Grant");
+            StringBuilder text = new StringBuilder("grant " + rule.text("Subject") + " " + rule.text("Role"));
+            rule.texts("Stacks").forEach(each -> text.append(" --stack ").append(each));
+            rule.texts("Labels").forEach(each -> text.append(" --label ").append(each));
+            rule.texts("Nodes").forEach(each -> text.append(" --node ").append(each));
+            rule.texts("Allowed").forEach(each -> text.append(" --allow ").append(each));
+            return text.toString();
         }
-        return document.get("Enabled") instanceof Boolean enabled ? "enabled: " + enabled : "";
+        if (body.has("RevokeCertificate")) {
+            JsonIn certificate = body.object("RevokeCertificate");
+            return "revoke certificate " + certificate.text("Fingerprint") + " of " + certificate.text("Name");
+        }
+        if (body.has("Revoke")) {
+            return "revoke " + body.text("Revoke");
+        }
+        return body.has("Enabled") ? "enabled: " + body.flag("Enabled") : "";
     }
 
     private static String name(ClusterState state, String route, String given) {
@@ -134,7 +159,11 @@ public final class AuditLog {
     }
 
     private static String bounded(String text) {
-        return text.length() <= NAME_LENGTH_MAX ? text : text.substring(0, NAME_LENGTH_MAX) + "…";
+        return bounded(text, NAME_LENGTH_MAX);
+    }
+
+    private static String bounded(String text, int length) {
+        return text.length() <= length ? text : text.substring(0, length) + "…";
     }
 
     /**

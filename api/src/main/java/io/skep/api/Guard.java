@@ -3,6 +3,7 @@ package io.skep.api;
 import io.skep.api.RouteRules.Need;
 import io.skep.common.JsonTree;
 import io.skep.control.access.CommandRules;
+import io.skep.control.access.ImageLimits;
 import io.skep.control.access.Rights;
 import io.skep.engine.record.ExecConfig;
 import io.skep.manager.ClusterAccess;
@@ -91,7 +92,23 @@ final class Guard implements Router.Detour {
                 Task task = Lookup.find(seen(), Kind.TASK, call.path("id"));
                 yield WatchedStreams.watched(asked.endpoint().answer(call), () -> isStill(task, Role.VIEWER));
             }
-            case "GET /distribution/{name...}/json", "POST /auth" -> {
+            case "GET /distribution/{name...}/json" -> {
+                String reason = new ImageLimits(cluster().read(), rights).refusal(call.path("name"));
+                if (reason != null) {
+                    throw new ApiException(403, "access denied for " + rights.who() + ": " + reason);
+                }
+                yield null;
+            }
+            case "POST /skep/registry" -> {
+                if (!call.json().has("Remove")) {
+                    throw new ApiException(
+                            403,
+                            "access denied for " + rights.who()
+                                    + ": only administrators may start, stop or configure the cluster registry");
+                }
+                yield null;
+            }
+            case "POST /auth" -> {
                 var _ = cluster();
                 yield null;
             }

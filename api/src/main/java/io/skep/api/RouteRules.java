@@ -90,6 +90,8 @@ final class RouteRules {
                 "GET /distribution/{name...}/json",
                 "POST /auth",
                 // Whose a repository is, its own endpoints ask.
+                "GET /skep/registry",
+                "POST /skep/registry",
                 "GET /v2/",
                 "GET /v2/_catalog",
                 "GET /v2/{name...}/tags/list",
@@ -125,8 +127,6 @@ final class RouteRules {
                 "POST /skep/access",
                 "POST /skep/access/check",
                 "GET /skep/access/log",
-                "GET /skep/registry",
-                "POST /skep/registry",
                 "GET /skep/network/check",
                 "POST /skep/network/rotate-keys",
                 "GET /system/df",

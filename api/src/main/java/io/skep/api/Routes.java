@@ -16,6 +16,7 @@ final class Routes {
         EngineGate engineGate = new EngineGate(containers);
         Router router = of(engine, node, events, engineGate, engineGate);
         new RegistryEndpoints(node, node, engineGate, RegistryRights.ALL).addTo(router);
+        new RegistryManagement(new Gate(node), new RegistryPeers(node)).addTo(router);
         new EventEndpoints(new Gate(node), events, _ -> true).addTo(router);
         new WhyEndpoints(new Gate(node), UnaryOperator.identity()).addTo(router);
         router.detour(new RemoteContainers(node, engineGate));
@@ -32,6 +33,8 @@ final class Routes {
         SwarmNode seen = new CallerNode(node, caller);
         Router router = of(engine, seen, events, networks, engineGate);
         new RegistryEndpoints(node, seen, engineGate, RegistryRights.ofCaller(node, caller)).addTo(router);
+        // Copies are counted on all managers, also on those that the caller does not see.
+        new RegistryManagement(new Gate(seen), new RegistryPeers(node)).addTo(router);
         new EventEndpoints(new Gate(node), events, new VisibleEvents(node, caller)).addTo(router);
         new WhyEndpoints(new Gate(node), state -> Sight.of(state, Rights.of(Rights.access(state), caller)))
                 .addTo(router);
@@ -77,7 +80,6 @@ final class Routes {
         new TaskEndpoints(gate).addTo(router);
         new LogEndpoints(gate).addTo(router);
         new AccessEndpoints(gate, new AuditLog(engine.auditFile())).addTo(router);
-        new RegistryManagement(gate, new RegistryPeers(node)).addTo(router);
         new SecretEndpoints(gate).addTo(router);
         new NetworkEndpoints(gate, networks).addTo(router);
         new NetworkCheckEndpoints(gate, engineGate).addTo(router);

@@ -23,20 +23,29 @@ import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.Placement;
+import io.skep.wire.Registry;
+import io.skep.wire.RegistryImage;
+import io.skep.wire.RegistryImages;
 import io.skep.wire.ReplicatedService;
 import io.skep.wire.RevokedCertificate;
 import io.skep.wire.SecretSpec;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.UpdateAccess;
+import io.skep.wire.UpdateRegistry;
+import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyFactory;
@@ -51,6 +60,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -225,6 +235,14 @@ class AccessOverTlsTest {
     }
 
     private Answer ask(String person, String route, String name) throws Exception {
+        return ask(person, route, name, body(route));
+    }
+
+    private Answer post(String person, String path, String json) throws Exception {
+        return ask(person, "POST " + path, "", json.replace('\'', '"'));
+    }
+
+    private Answer ask(String person, String route, String name, String body) throws Exception {
         int space = route.indexOf(' ');
         String path = route.substring(space + 1)
                 .replace("uploads/{id}", "uploads/1")
@@ -235,7 +253,7 @@ class AccessOverTlsTest {
         HttpRequest request = HttpRequest.newBuilder(
                         URI.create("https://127.0.0.1:" + address.getPort() + path + query))
                 .header("Content-Type", "application/json")
-                .method(route.substring(0, space), BodyPublishers.ofString(body(route)))
+                .method(route.substring(0, space), BodyPublishers.ofString(body))
                 .timeout(Duration.ofSeconds(30))
                 .build();
         HttpResponse<String> response = client(person).send(request, BodyHandlers.ofString());
@@ -405,6 +423,146 @@ class AccessOverTlsTest {
             change(UpdateAccess.newBuilder().setEnabled(true));
             NODE.heard = null;
         }
+    }
+
+    @Test
+    void anOperatorNeitherRunsNorInspectsTheImagesOfAnotherStack() throws Exception {
+        String create = "{'Name': 'shop_x', 'Labels': {'" + Rights.STACK_LABEL
+                + "': 'shop'}, 'TaskTemplate': {'ContainerSpec': {'Image': 'localhost:5000/%s/app:1'}}}";
+        String distribution = "GET /distribution/{name...}/json";
+        for (Answer answer : List.of(
+                post("otto", "/services/create", create.formatted("bank")),
+                ask("otto", distribution, "localhost:5000/bank/app:1"),
+                ask("otto", distribution, "127.1:5000/bank%2Fapp@sha256:" + "0".repeat(64)))) {
+            assertThat(answer.status()).isEqualTo(403);
+            assertThat(answer.body()).contains("--allow image:bank/app");
+        }
+        assertThat(ask("otto", distribution, "localhost:5000/shop/app:1").status())
+                .isNotEqualTo(403);
+        assertThat(post("otto", "/services/create", create.formatted("shop")).status())
+                .isEqualTo(201);
+    }
+
+    @Test
+    void anOperatorListsAndRemovesTheirOwnImagesButDoesNotConfigureTheRegistry() throws Exception {
+        change(UpdateRegistry.newBuilder()
+                .setSettings(Registry.newBuilder().setEnabled(true).setPort(freePort())));
+        RegistryImages.Builder images = RegistryImages.newBuilder();
+        List.of("shop/web:1", "bank/web:1")
+                .forEach(id -> images.addImagesBuilder().setId(id).setDigest("sha256:" + "0".repeat(64)));
+        change(UpdateRegistry.newBuilder().setPut(images));
+
+        assertThat(ask("otto", "GET /skep/registry", "").body())
+                .contains("shop/web:1")
+                .doesNotContain("bank");
+        assertThat(post("otto", "/skep/registry", "{'Enabled': false, 'RemoveImages': true}")
+                        .status())
+                .isEqualTo(403);
+        assertThat(post("otto", "/skep/registry", "{'Remove': 'bank/web:1'}").status())
+                .isEqualTo(404);
+        assertThat(post("otto", "/skep/registry", "{'Remove': 'shop/web:1'}").status())
+                .isEqualTo(200);
+        assertThat(cluster.read().registryImages().values())
+                .extracting(RegistryImage::getId)
+                .containsExactly("bank/web:1");
+    }
+
+    private void change(UpdateRegistry.Builder change) {
+        var _ = cluster.execute(Command.newBuilder().setUpdateRegistry(change).build());
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
+    @Test
+    void theRegistryPortServesOnlyLoopbackNamesWhileAccessControlIsEnabled() throws Exception {
+        int port = freePort();
+        change(UpdateRegistry.newBuilder()
+                .setSettings(Registry.newBuilder().setEnabled(true).setPort(port)));
+        String denied = "must be named localhost, not alias.example";
+
+        assertThat(askRegistry(port, "alias.example")).contains(" 403 ", denied);
+        assertThat(askRegistry(port, "localhost")).doesNotContain(" 403 ");
+        change(UpdateAccess.newBuilder().setEnabled(false));
+        assertThat(askRegistry(port, "alias.example")).doesNotContain(" 403 ");
+    }
+
+    /** The port opens within a second of the change. */
+    private static String askRegistry(int port, String host) throws IOException {
+        Instant deadline = Instant.now().plusSeconds(30);
+        while (true) {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                String request = "GET /v2/ HTTP/1.1\r\nHost: " + host + ":" + port + "\r\nConnection: close\r\n\r\n";
+                socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+                return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            } catch (ConnectException e) {
+                if (Instant.now().isAfter(deadline)) {
+                    throw e;
+                }
+                LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+            }
+        }
+    }
+
+    private String check(String person, String words) throws Exception {
+        Answer answer = post(
+                "root",
+                "/skep/access/check",
+                "{'Name': '" + person + "', 'Words': ['" + words.replace(" ", "','") + "']}");
+        assertThat(answer.status()).as(words + ": " + answer).isEqualTo(200);
+        return answer.body();
+    }
+
+    @Test
+    void checkAnswersAsTheCommandItselfWouldBeAnswered() throws Exception {
+        String yes = "\"Allowed\":true";
+        String no = "\"Allowed\":false";
+        for (String words : List.of(
+                "service rm %s_web",
+                "docker service remove %s_web",
+                "service update %s_web",
+                "service create %s_new_db",
+                "secret rm %s_key",
+                "secret create %s_new",
+                "config rm %s_conf",
+                "network rm %s_net",
+                "container restart %s_web.1",
+                "exec %s_web.1",
+                "stack deploy %s")) {
+            assertThat(check("otto", words.formatted("shop"))).as(words).contains(yes, "\"Stacks\":[\"shop\"]");
+            assertThat(check("otto", words.formatted("bank"))).as(words).contains(no);
+            assertThat(check("vera", words.formatted("shop"))).as(words).contains(no);
+        }
+        assertThat(check("vera", "service logs shop_web")).contains(yes);
+        assertThat(check("vera", "config ls")).contains(yes);
+        assertThat(check("nobody", "service ls")).contains(no);
+        assertThat(check("otto", "image ls")).contains(no);
+        assertThat(check("otto", "node rm board1")).contains(no);
+        assertThat(check("root", "node rm board1")).contains(yes);
+
+        change(UpdateAccess.newBuilder().setEnabled(false));
+        assertThat(check("vera", "service rm shop_web")).contains(no);
+    }
+
+    @Test
+    void theAuditLogHasEveryChangeOfTheRulesInFull() throws Exception {
+        String grant = "{'grant': {'Subject': 'anna', 'Role': 'operator', 'Stacks': ['shop*'], 'Labels': ['team=a'],"
+                + " 'Nodes': ['pi-*'], 'Allowed': ['port:80', 'mount:/" + "a".repeat(240) + "', 'name:wiki']}}";
+        for (String change :
+                List.of("{'Name': 'x', 'Enabled': false}", grant, "{'Revoke': 'anna'}", "{'Enabled': true}")) {
+            assertThat(post("root", "/skep/access", change).status()).isEqualTo(200);
+        }
+
+        assertThat(ask("root", "GET /skep/access/log?user=root&tail=4&", "").body())
+                .containsSubsequence(
+                        "\"enabled: false\"",
+                        "\"grant anna operator --stack shop* --label team=a --node pi-* --allow port:80",
+                        "--allow name:wiki\"",
+                        "\"revoke anna\"",
+                        "\"enabled: true\"");
     }
 
     @Test

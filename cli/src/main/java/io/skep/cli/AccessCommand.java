@@ -132,7 +132,9 @@ final class AccessCommand implements Runnable {
         @Option(
                 names = "--allow",
                 paramLabel = "WHAT",
-                description = "What the role alone does not give, such as network:proxy, port:80 or environment.")
+                description = "Additional permission: environment, or KIND:NAME with capability, config, device, image,"
+                        + " log-driver, mount, name, network, port, secret, share, sysctl, ulimit, volume or"
+                        + " volume-driver.")
         private List<String> allowed = new ArrayList<>();
 
         private Grant(Terminal terminal) {
@@ -297,7 +299,7 @@ final class AccessCommand implements Runnable {
 
     @Command(
             name = "log",
-            description = "Shows who asked a node to change what, while the rules hold: one line of JSON each.",
+            description = "Shows a node's audit log, one line of JSON for each request.",
             mixinStandardHelpOptions = true)
     private static final class Log implements Callable<Integer> {
         private final Terminal terminal;

@@ -1,6 +1,8 @@
 package io.skep.control;
 
+import io.skep.common.ControlCharacters;
 import io.skep.control.CommandException.Code;
+import io.skep.control.access.Grants;
 import io.skep.control.access.Rights;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -14,7 +16,6 @@ import io.skep.wire.RevokedCertificate;
 import io.skep.wire.UpdateAccess;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -26,9 +27,6 @@ final class AccessCommands {
     private static final int TEXT_LENGTH_MAX = 256;
     private static final Pattern FINGERPRINT = Pattern.compile("[0-9a-f]{64}");
     private static final Pattern SOCKET_NAME = Pattern.compile(Rights.SOCKET + "[a-zA-Z0-9][a-zA-Z0-9._-]{0,63}");
-    private static final Set<String> ALLOWED = Set.of(
-            "capability", "config", "device", "log-driver", "mount", "name", "network", "port", "secret", "volume");
-    private static final String ENVIRONMENT = "environment";
 
     CommandResult update(Transaction transaction, Command command) {
         UpdateAccess change = command.getUpdateAccess();
@@ -72,7 +70,11 @@ final class AccessCommands {
         if (rules.size() >= RULES_MAX) {
             throw invalid("there are " + RULES_MAX + " rules already: grant to groups, or revoke some");
         }
-        rules.add(rule);
+        rules.add(withoutAllowed(rule).toBuilder()
+                .addAllAllowed(rule.getAllowedList().stream()
+                        .map(AccessCommands::validated)
+                        .toList())
+                .build());
         return access.toBuilder().clearRules().addAllRules(rules).build();
     }
 
@@ -106,16 +108,13 @@ final class AccessCommands {
             }
             case NONE, UNRECOGNIZED -> throw invalid("the role must be viewer, operator or admin");
         }
-        for (String allowed : rule.getAllowedList()) {
-            int colon = allowed.indexOf(':');
-            boolean known = colon < 0
-                    ? allowed.equals(ENVIRONMENT)
-                    : ALLOWED.contains(allowed.substring(0, colon)) && colon + 1 < allowed.length();
-            if (!known) {
-                throw invalid(
-                        "\"" + allowed + "\" cannot be allowed: give " + ENVIRONMENT + ", or KIND:NAME with one of "
-                                + String.join(", ", ALLOWED.stream().sorted().toList()));
-            }
+    }
+
+    private static String validated(String grant) {
+        try {
+            return Grants.validated(grant);
+        } catch (IllegalArgumentException e) {
+            throw invalid("\"" + grant + "\" cannot be allowed: " + e.getMessage());
         }
     }
 
@@ -130,7 +129,7 @@ final class AccessCommands {
     }
 
     private static void checkText(String text) {
-        if (text.isBlank() || text.length() > TEXT_LENGTH_MAX || text.chars().anyMatch(Character::isISOControl)) {
+        if (text.isBlank() || text.length() > TEXT_LENGTH_MAX || text.chars().anyMatch(ControlCharacters::isControl)) {
             throw invalid("names and patterns have 1 to " + TEXT_LENGTH_MAX + " characters, and no control characters");
         }
     }

@@ -8,6 +8,7 @@ import io.skep.wire.Annotations;
 import io.skep.wire.Command;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.RegistryImage;
+import io.skep.wire.SecretSpec;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -44,10 +45,13 @@ public final class CommandRules {
 
     /** Returns why a command is refused, or null when its caller may give it. */
     public static @Nullable Refusal refusal(ClusterState state, Command command) {
-        if (!command.hasCaller()) {
-            return null;
-        }
-        Rights rights = Rights.of(Rights.access(state), command.getCaller());
+        return command.hasCaller()
+                ? refusal(state, Rights.of(Rights.access(state), command.getCaller()), command)
+                : null;
+    }
+
+    /** Returns why a command would be refused for a caller with these rights, or null. */
+    public static @Nullable Refusal refusal(ClusterState state, Rights rights, Command command) {
         return rights.isAdministrator() ? null : new CommandRules(state, rights).refusal(command);
     }
 
@@ -62,8 +66,7 @@ public final class CommandRules {
             case UPDATE_SERVICE -> update(command.getUpdateService());
             case REMOVE_SERVICE ->
                 existing(Kind.SERVICE, command.getRemoveService().getServiceId(), this::annotations);
-            case CREATE_SECRET ->
-                made("secret", command.getCreateSecret().getSpec().getAnnotations());
+            case CREATE_SECRET -> create(command.getCreateSecret().getSpec());
             case UPDATE_SECRET ->
                 changed(
                         Kind.SECRET,
@@ -145,6 +148,14 @@ public final class CommandRules {
         return outside != null ? outside : limited("network", spec.getAnnotations(), NetworkLimits.refusal(spec));
     }
 
+    /** A driver would fetch any secret that it has, whoever it belongs to. */
+    private @Nullable Refusal create(SecretSpec spec) {
+        Refusal outside = made("secret", spec.getAnnotations());
+        return outside != null || !spec.hasDriver()
+                ? outside
+                : limited("secret", spec.getAnnotations(), "only administrators may use secret drivers");
+    }
+
     private @Nullable Refusal update(UpdateServiceRequest request) {
         Service service = state.services().get(request.getServiceId());
         ServiceSpec spec = service != null && request.getRollback() == UpdateServiceRequest.Rollback.PREVIOUS
@@ -153,7 +164,7 @@ public final class CommandRules {
         Refusal outside = changed(Kind.SERVICE, request.getServiceId(), this::annotations, spec.getAnnotations());
         return outside != null || service == null
                 ? outside
-                : limited("service", spec.getAnnotations(), limits.refusal(spec, service.getSpec()));
+                : limited("service", spec.getAnnotations(), limits.refusal(spec, service));
     }
 
     /** Returns why an object with these names and labels may not be made, or null. */

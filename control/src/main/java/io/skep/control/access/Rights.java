@@ -1,5 +1,6 @@
 package io.skep.control.access;
 
+import io.skep.common.Capabilities;
 import io.skep.store.ClusterState;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
@@ -13,9 +14,11 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,8 +166,31 @@ public final class Rights {
 
     /** Returns whether something beside the roles was granted, such as a network of others by its name. */
     boolean allows(String what, String name) {
+        String wanted = canonical(what, name);
         return administrator
-                || rules.stream().anyMatch(rule -> rule.getAllowedList().contains(what + ":" + name));
+                || granted(what).anyMatch(each -> canonical(what, each).equals(wanted));
+    }
+
+    /** As {@link #allows}, for the kinds of grant in which a star stands for any characters. */
+    boolean allowsMatching(String what, String name) {
+        return administrator || granted(what).anyMatch(pattern -> matches(pattern, name));
+    }
+
+    private Stream<String> granted(String what) {
+        return rules.stream()
+                .flatMap(rule -> rule.getAllowedList().stream())
+                .filter(grant -> grant.startsWith(what + ":"))
+                .map(grant -> grant.substring(what.length() + 1));
+    }
+
+    /** Neither stored grants nor specs have one spelling. */
+    private static String canonical(String what, String name) {
+        return switch (what) {
+            case "capability" -> Capabilities.canonical(name);
+            case "name" -> name.toLowerCase(Locale.ROOT);
+            case "mount" -> name.length() > 1 && name.endsWith("/") ? name.substring(0, name.length() - 1) : name;
+            default -> name;
+        };
     }
 
     boolean allowsNetwork(Network network) {

@@ -2,6 +2,7 @@ package io.skep.control.access;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.skep.common.Capabilities;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -10,7 +11,6 @@ import io.skep.wire.ConfigReference;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Driver;
 import io.skep.wire.GenericResource;
-import io.skep.wire.Mount;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.PortConfig;
@@ -26,7 +26,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,12 +77,12 @@ final class ServiceLimits {
             "pidsLimit",
             "capability_add",
             "capability_drop",
+            "sysctls",
             "ulimits",
             "oom_score_adj");
     private static final Set<String> PRIVILEGE_PARTS =
             Set.of("credential_spec", "selinux_context", "seccomp", "apparmor", "no_new_privileges");
     private static final Map<String, String> WORDS = Map.of(
-            "sysctls", "settings of the kernel (sysctl)",
             "attachment", "a place for a container of an engine",
             "generic", "a plugin",
             "resource_references", "resources of others");
@@ -104,34 +103,49 @@ final class ServiceLimits {
             "mode",
             "max-buffer-size");
 
-    private static final String NAME_LABEL = "io.skep.name";
-    private static final Pattern VOLUME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]*");
     private static final int OPEN_PORTS_FROM = 1024;
     private static final Set<Integer> PORTS_OF_NODES = Set.of(2375, 2376, 2377, 4789, 7946);
 
     private final ClusterState state;
     private final Rights rights;
+    private final VolumeLimits volumes;
+    private final ImageLimits images;
+    private final LanNameLimits names;
 
     ServiceLimits(ClusterState state, Rights rights) {
         this.state = state;
         this.rights = rights;
+        this.volumes = new VolumeLimits(state, rights);
+        this.images = new ImageLimits(state, rights);
+        this.names = new LanNameLimits(state, rights);
     }
 
     /**
      * Returns what an operator may not give a service, or null when nothing stands against it.
      *
-     * @param before the service as it is, whose published ports it may keep
+     * @param current the service as it is, which may keep its published ports, image, ulimits and derived DNS names
      */
     @Nullable
-    String refusal(ServiceSpec spec, @Nullable ServiceSpec before) {
-        List<PortConfig> had = before == null ? List.of() : before.getEndpoint().getPortsList();
+    String refusal(ServiceSpec spec, @Nullable Service current) {
+        ServiceSpec before = current == null ? ServiceSpec.getDefaultInstance() : current.getSpec();
+        ContainerSpec container = spec.getTask().getContainer();
+        ContainerSpec had = before.getTask().getContainer();
+        List<String> hadImages = current == null
+                ? List.of()
+                : List.of(
+                        had.getImage(),
+                        current.getPreviousSpec().getTask().getContainer().getImage());
+        List<PortConfig> hadPorts = before.getEndpoint().getPortsList();
         return first(
                 unknown(spec, SERVICE_PARTS),
-                nameOutside(spec.getAnnotations().getLabelsMap()),
-                nameOutside(spec.getTask().getContainer().getLabelsMap()),
+                names.refusal(spec.getAnnotations().getLabelsMap()),
+                names.refusal(container.getLabelsMap()),
                 refusal(spec.getTask(), spec.getAnnotations()),
+                images.refusal(container.getImage(), hadImages),
+                each(container.getUlimitsList(), limit -> Ulimits.refusal(rights, limit, had.getUlimitsList())),
                 each(spec.getNetworksList(), this::network),
-                each(spec.getEndpoint().getPortsList(), port -> had.contains(port) ? null : port(port)));
+                each(spec.getEndpoint().getPortsList(), port -> hadPorts.contains(port) ? null : port(port)),
+                names.takeover(spec, before));
     }
 
     /** Returns what in a task leads out of its container, so that an operator may not work inside it either. */
@@ -159,8 +173,9 @@ final class ServiceLimits {
         return first(
                 unknown(spec, TASK_PARTS),
                 unknown(container, CONTAINER_PARTS),
-                each(container.getMountsList(), mount -> mount(mount, service)),
+                each(container.getMountsList(), mount -> volumes.refusal(mount, service)),
                 each(container.getCapabilityAddList(), this::capability),
+                each(container.getSysctlsMap().keySet().stream().sorted().toList(), this::sysctl),
                 privileges(container.getPrivileges()),
                 container.getOomScoreAdj() < 0
                         ? "it asks to be spared when memory runs out (oom-score-adj below 0)"
@@ -205,64 +220,19 @@ final class ServiceLimits {
         return message.getUnknownFields().asMap().isEmpty() ? null : "it asks for what this version does not know";
     }
 
-    private static String granted(String what, String name) {
-        return "; an administrator can grant it with --allow " + what + ":" + name;
-    }
-
-    /** A name for the machines around the cluster could be that of another. */
-    private @Nullable String nameOutside(Map<String, String> labels) {
-        String name = labels.get(NAME_LABEL);
-        return name == null || rights.allows("name", name)
-                ? null
-                : "it asks for the name " + name + " in the network around the cluster: leave the label " + NAME_LABEL
-                        + " out" + granted("name", name);
-    }
-
-    private @Nullable String mount(Mount mount, Annotations service) {
-        String source = mount.getSource();
-        return switch (mount.getType()) {
-            case TMPFS -> null;
-            case VOLUME -> volume(mount, Stacks.of(service));
-            case BIND -> {
-                boolean plain = !source.contains("..")
-                        && !source.contains("{{")
-                        && mount.getBindOptions().getPropagation() == Mount.BindOptions.Propagation.RPRIVATE;
-                yield plain && rights.allows("mount", source)
-                        ? null
-                        : "it mounts " + source + " of its board: use a volume" + granted("mount", source);
-            }
-            case NPIPE, CLUSTER, UNRECOGNIZED -> "it mounts " + source + ", which is no volume of its stack";
-        };
-    }
-
-    private @Nullable String volume(Mount mount, String stack) {
-        String source = mount.getSource();
-        Driver driver = mount.getVolumeOptions().getDriverConfig();
-        if (!driver.getOptionsMap().isEmpty()
-                || !(driver.getName().isEmpty() || driver.getName().equals("local"))) {
-            return "its volume " + source + " has a driver or options of its own, by which it can be any folder of the"
-                    + " board: leave them out";
-        }
-        if (!mount.getVolumeOptions().getSubpath().isEmpty()) {
-            return "it mounts a part of the volume " + source + ": mount the whole one";
-        }
-        if (source.isEmpty() || rights.allows("volume", source)) {
-            return null;
-        }
-        boolean own = VOLUME.matcher(source).matches()
-                && Stacks.isOwn(rights, stack)
-                && source.startsWith(stack + "_")
-                && Stacks.ofOthers(state, rights, source) == null;
-        return own
-                ? null
-                : "the volume " + source + " is not one of its stack: those begin with the stack's name and _"
-                        + granted("volume", source);
-    }
-
+    /** Adding a default capability, as after {@code cap_drop: [ALL]}, gives nothing that a container does not have. */
     private @Nullable String capability(String name) {
-        return rights.allows("capability", name)
+        return Capabilities.DEFAULT.contains(Capabilities.canonical(name))
+                        || rights.allows("capability", name)
+                        || rights.allows("capability", Capabilities.ALL)
                 ? null
-                : "it asks for the capability " + name + ": leave it out" + granted("capability", name);
+                : "it asks for the capability " + name + ": leave it out" + Grants.hint("capability", name);
+    }
+
+    private @Nullable String sysctl(String name) {
+        return rights.allowsMatching("sysctl", name)
+                ? null
+                : "it sets the sysctl " + name + Grants.hint("sysctl", name);
     }
 
     private static @Nullable String privileges(Privileges privileges) {
@@ -281,7 +251,7 @@ final class ServiceLimits {
         return annotations != null && isUsable(annotations, "secret")
                 ? null
                 : "the secret " + reference.getSecretName() + " is not one of its stack"
-                        + granted("secret", reference.getSecretName());
+                        + Grants.hint("secret", reference.getSecretName());
     }
 
     private @Nullable String config(ConfigReference reference) {
@@ -290,7 +260,7 @@ final class ServiceLimits {
         return annotations != null && isUsable(annotations, "config")
                 ? null
                 : "the config " + reference.getConfigName() + " is not one of its stack"
-                        + granted("config", reference.getConfigName());
+                        + Grants.hint("config", reference.getConfigName());
     }
 
     private boolean isUsable(Annotations annotations, String what) {
@@ -308,7 +278,7 @@ final class ServiceLimits {
                     : resource.getDiscreteResourceSpec().getKind();
             return rights.allows("device", kind)
                     ? null
-                    : "it asks for the device " + kind + ": leave it out" + granted("device", kind);
+                    : "it asks for the device " + kind + ": leave it out" + Grants.hint("device", kind);
         });
     }
 
@@ -321,7 +291,7 @@ final class ServiceLimits {
         }
         return LOG_DRIVERS.contains(name) || rights.allows("log-driver", name)
                 ? null
-                : "its logs go to " + name + ": leave them on the board" + granted("log-driver", name);
+                : "its logs go to " + name + ": leave them on the board" + Grants.hint("log-driver", name);
     }
 
     private @Nullable String network(NetworkAttachmentConfig attachment) {
@@ -339,7 +309,7 @@ final class ServiceLimits {
         return own || rights.allowsNetwork(network)
                 ? null
                 : "the network " + shownName(network, attachment.getTarget()) + " is not one of its stack"
-                        + granted("network", shownName(network, attachment.getTarget()));
+                        + Grants.hint("network", shownName(network, attachment.getTarget()));
     }
 
     /** Names a network as the caller did, unless it may know more. */
@@ -355,7 +325,7 @@ final class ServiceLimits {
         return open || rights.allows("port", Integer.toString(number))
                 ? null
                 : "it publishes port " + number + ", where boards themselves may listen: take one from "
-                        + OPEN_PORTS_FROM + " on" + granted("port", Integer.toString(number));
+                        + OPEN_PORTS_FROM + " on" + Grants.hint("port", Integer.toString(number));
     }
 
     /** Returns the parts of specifications that are known here, for a test that goes through all there are. */

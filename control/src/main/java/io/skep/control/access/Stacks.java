@@ -4,6 +4,7 @@ import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
 import io.skep.wire.Network;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,15 @@ final class Stacks {
      * {@code shop_eu}, whatever {@code shop} would like to have.
      */
     static @Nullable String ofOthers(ClusterState state, Rights rights, String name) {
+        return ofOthers(state, rights, stack -> isNameIn(stack, name));
+    }
+
+    /** Returns whether a name with this prefix can belong to a stack of others. */
+    static boolean othersMayStartWith(ClusterState state, Rights rights, String prefix) {
+        return ofOthers(state, rights, stack -> isNameIn(stack, prefix) || (stack + "_").startsWith(prefix)) != null;
+    }
+
+    private static @Nullable String ofOthers(ClusterState state, Rights rights, Predicate<String> wanted) {
         return Stream.of(
                         state.services().values().stream()
                                 .map(each -> each.getSpec().getAnnotations()),
@@ -49,7 +59,7 @@ final class Stacks {
                         state.configs().values().stream()
                                 .map(each -> each.getSpec().getAnnotations()))
                 .flatMap(annotations -> annotations)
-                .filter(annotations -> isNameIn(of(annotations), name))
+                .filter(annotations -> wanted.test(of(annotations)))
                 .filter(annotations -> rights.over(annotations).getNumber() < Role.OPERATOR_VALUE)
                 .map(Stacks::of)
                 .findFirst()

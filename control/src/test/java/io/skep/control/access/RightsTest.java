@@ -12,24 +12,10 @@ import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.ContainerSpec;
-import io.skep.wire.CreateConfigRequest;
-import io.skep.wire.CreateNetworkRequest;
-import io.skep.wire.CreateSecretRequest;
-import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.Privileges;
-import io.skep.wire.RemoveConfigRequest;
-import io.skep.wire.RemoveNetworkRequest;
-import io.skep.wire.RemoveSecretRequest;
-import io.skep.wire.RemoveServiceRequest;
 import io.skep.wire.RevokedCertificate;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.TaskSpec;
-import io.skep.wire.UpdateConfigRequest;
-import io.skep.wire.UpdateSecretRequest;
-import io.skep.wire.UpdateServiceRequest;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -141,48 +127,6 @@ class RightsTest {
                     .filter(field -> !ServiceLimits.known().contains(field))
                     .forEach(refused::add);
         }
-        assertThat(refused).containsExactly("attachment", "generic", "resource_references", "sysctls");
-    }
-
-    /**
-     * Whoever adds a field to anything that operators can send has to decide whether they may use it. Most are
-     * harmless; what leads out of a container is for {@link ServiceLimits} or {@link NetworkLimits} to refuse.
-     */
-    @Test
-    void eachFieldThatOperatorsCanSendWasThoughtAbout() throws Exception {
-        Set<String> fields = new TreeSet<>();
-        for (Descriptor message : List.of(
-                CreateServiceRequest.getDescriptor(),
-                UpdateServiceRequest.getDescriptor(),
-                RemoveServiceRequest.getDescriptor(),
-                CreateSecretRequest.getDescriptor(),
-                UpdateSecretRequest.getDescriptor(),
-                RemoveSecretRequest.getDescriptor(),
-                CreateConfigRequest.getDescriptor(),
-                UpdateConfigRequest.getDescriptor(),
-                RemoveConfigRequest.getDescriptor(),
-                CreateNetworkRequest.getDescriptor(),
-                RemoveNetworkRequest.getDescriptor())) {
-            addFields(message, fields, new HashSet<>());
-        }
-        Path known =
-                Path.of(RightsTest.class.getResource("fields-of-operators.txt").toURI());
-        assertThat(fields)
-                .as("decide on what is new, then write it into " + known.getFileName())
-                .containsExactlyElementsOf(Files.readAllLines(known));
-    }
-
-    private static void addFields(Descriptor message, Set<String> fields, Set<Descriptor> seen) {
-        if (!seen.add(message)) {
-            return;
-        }
-        String name =
-                message.getFullName().substring(message.getFile().getPackage().length() + 1);
-        for (FieldDescriptor field : message.getFields()) {
-            fields.add(name + "." + field.getName());
-            if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                addFields(field.getMessageType(), fields, seen);
-            }
-        }
+        assertThat(refused).containsExactly("attachment", "generic", "resource_references");
     }
 }

@@ -64,12 +64,14 @@ final class Daemon {
     private final Supplier<LoadedConfiguration> reader;
     private final ServiceManager serviceManager;
     private final StopSignal stop = new StopSignal();
+    private final HostShutdown hostShutdown;
     private final Deque<Part> parts = new ArrayDeque<>();
     private final ScheduledExecutorService housekeeping = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("housekeeping").factory());
     private final NodeConditions conditions = new NodeConditions(Clock.systemUTC());
     private final LoadedConfiguration atStart;
     private volatile Configuration configuration;
+    private @Nullable EngineExecutor executor;
     private String withoutExecutor = "";
     private volatile @Nullable ServerCertificates certificates;
 
@@ -82,6 +84,7 @@ final class Daemon {
         this.configuration = atStart.configuration();
         this.reader = reader;
         this.serviceManager = serviceManager;
+        this.hostShutdown = new HostShutdown(serviceManager, stop);
     }
 
     /**
@@ -92,6 +95,7 @@ final class Daemon {
     int run(Runnable whenReady) throws StartException {
         Signals.handle("TERM", this::end);
         Signals.handle("INT", this::end);
+        Signals.handle("PWR", hostShutdown::request);
         try {
             start();
         } catch (StartException e) {
@@ -190,12 +194,14 @@ final class Daemon {
 
     private EngineExecutor tasksOn(Engine engine) {
         Platform platform = HostDescription.platform();
-        return keep(
+        EngineExecutor made = keep(
                 "tasks",
                 new EngineExecutor(
                         engine,
                         () -> new TaskNode(Machine.hostname(), platform.getArchitecture(), platform.getOs()),
                         configuration.execRoot().resolve("tasks")));
+        executor = made;
+        return made;
     }
 
     private NodeSettings nodeSettings(@Nullable Engine engine) {
@@ -249,7 +255,7 @@ final class Daemon {
                 configuration.dataRoot(),
                 this::labels,
                 () -> configuration.log().level().compareTo(LogLevel.DEBUG) <= 0,
-                this::warnings);
+                this::warnings, configuration.minApiVersion());
     }
 
     private List<String> labels() {
@@ -317,6 +323,9 @@ final class Daemon {
     private int stop() {
         LOG.info("stopping");
         serviceManager.stopping();
+        if (executor != null) {
+            hostShutdown.stopContainersIfNeeded(executor);
+        }
         StopSignal.End end = stop.run(this::close, configuration.shutdownTimeout());
         return switch (end) {
             case CLEAN -> {

@@ -1,5 +1,7 @@
 package io.skep.api;
 
+import java.util.Comparator;
+import java.util.stream.Stream;
 import com.google.protobuf.Message;
 import io.skep.common.Nearest;
 import io.skep.control.Explainer;
@@ -63,14 +65,17 @@ final class WhyEndpoints {
 
     /** Finds what is meant, also by the short name of a task: that of the newest in its slot. */
     private static Object find(ClusterState state, String type, String name) {
-        for (Kind<?> kind : List.of(Kind.SERVICE, Kind.NODE, Kind.TASK)) {
-            if (type.isEmpty() || kind.toString().equals(type)) {
-                try {
-                    return Lookup.find(state, kind, name);
-                } catch (ApiException e) {
-                    if (e.status() != 404) {
-                        throw e;
-                    }
+        List<Kind<?>> kinds = Stream.<Kind<?>>of(Kind.SERVICE, Kind.NODE, Kind.TASK)
+                .filter(kind -> type.isEmpty() || kind.toString().equals(type))
+                // The exact name of one kind wins over an id prefix of another.
+                .sorted(Comparator.comparing(kind -> !Lookup.isExact(state, kind, name)))
+                .toList();
+        for (Kind<?> kind : kinds) {
+            try {
+                return Lookup.find(state, kind, name);
+            } catch (ApiException e) {
+                if (e.status() != 404) {
+                    throw e;
                 }
             }
         }

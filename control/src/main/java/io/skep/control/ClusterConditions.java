@@ -1,5 +1,6 @@
 package io.skep.control;
 
+import java.util.regex.Pattern;
 import io.skep.common.NodeCondition;
 import io.skep.store.ClusterState;
 import io.skep.wire.Network;
@@ -24,6 +25,9 @@ public final class ClusterConditions {
             NodeCondition.Type.DATA_PATH.id(),
             NodeCondition.Type.REPAIR_FAILED.id(),
             NodeCondition.Type.SUBNET_COLLISION.id());
+
+    /** The Docker Engine releases that derive IPsec SPIs differently from all others. */
+    private static final Pattern OTHER_IPSEC = Pattern.compile("25\\.0\\.1[34]|28\\.2\\.2|29\\.[01]\\.[0-9]+|29\\.2\\.0");
 
     private ClusterConditions() {}
 
@@ -91,10 +95,7 @@ public final class ClusterConditions {
 
     private static boolean hasOtherIpsec(Node node) {
         EngineVersion version = EngineVersion.of(node);
-        return version != null
-                && (version.equals(new EngineVersion(28, 2, 2))
-                        || version.equals(new EngineVersion(29, 2, 0))
-                        || (version.major() == 29 && version.minor() < 2));
+        return version != null && OTHER_IPSEC.matcher(version.toString()).matches();
     }
 
     /** Returns the conditions of a node that may keep a service from working. */

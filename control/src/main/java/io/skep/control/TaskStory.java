@@ -324,6 +324,9 @@ final class TaskStory {
         if (TaskStates.losesTasks(home)) {
             return "was lost: " + node + (home == null ? "" : " is down");
         }
+        if (task.getStatus().getMessage().contains("host shut down")) {
+            return "was stopped " + age(task) + " ago, when " + node + " shut down";
+        }
         if (task.getStatus().getState() == TaskState.ORPHANED) {
             return "was lost: " + task.getStatus().getMessage();
         }
@@ -338,6 +341,11 @@ final class TaskStory {
         TaskSpec spec = task.getSpec();
         String service = Words.shell(task.getServiceAnnotations().getName());
         if (task.getStatus().getState() == TaskState.REJECTED) {
+            if (error.contains("bind source path does not exist")) {
+                return List.of(new Hint(
+                        "create that path on " + nodeOf(task) + ", or keep the service off that node",
+                        "docker service update --constraint-add " + Words.shell("node.id!=" + task.getNodeId()) + " " + service));
+            }
             if (error.contains("image") || error.contains("manifest") || error.contains("pull")) {
                 String image = Words.imageOf(spec);
                 return List.of(new Hint(

@@ -1,7 +1,5 @@
 package io.skep.api;
 
-import java.util.Comparator;
-import java.util.stream.Stream;
 import com.google.protobuf.Message;
 import io.skep.common.Nearest;
 import io.skep.control.Explainer;
@@ -12,10 +10,12 @@ import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** {@code /skep/why/NAME}: why a service, a task or a node is as it is. Docker has nothing like it. */
 final class WhyEndpoints {

@@ -64,6 +64,7 @@ final class DoctorCommand implements Callable<Integer> {
         findings.addAll(doctor.certificates(terminal.clock().instant()));
         findings.add(doctor.disk());
         findings.add(java());
+        findings.addAll(ConditionFindings.of(configuration.hosts(), System.getenv("DOCKER_HOST")));
         return print(findings);
     }
 

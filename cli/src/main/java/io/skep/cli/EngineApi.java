@@ -50,6 +50,13 @@ final class EngineApi {
             description = "Context of the docker command to use.")
     private @Nullable String context;
 
+    /** For a command that takes the engine from its options. */
+    EngineApi() {}
+
+    EngineApi(String host) {
+        this.host = host;
+    }
+
     /** The engine refused, or cannot be reached; the message is for the user. */
     static final class RefusedException extends IOException {
         private static final long serialVersionUID = 1;

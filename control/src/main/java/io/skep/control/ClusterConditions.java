@@ -1,6 +1,5 @@
 package io.skep.control;
 
-import java.util.regex.Pattern;
 import io.skep.common.NodeCondition;
 import io.skep.store.ClusterState;
 import io.skep.wire.Network;
@@ -13,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * The conditions of nodes as a manager knows them: those that Skep nodes report, and those that follow from the state
@@ -27,7 +27,8 @@ public final class ClusterConditions {
             NodeCondition.Type.SUBNET_COLLISION.id());
 
     /** The Docker Engine releases that derive IPsec SPIs differently from all others. */
-    private static final Pattern OTHER_IPSEC = Pattern.compile("25\\.0\\.1[34]|28\\.2\\.2|29\\.[01]\\.[0-9]+|29\\.2\\.0");
+    private static final Pattern OTHER_IPSEC =
+            Pattern.compile("25\\.0\\.1[34]|28\\.2\\.2|29\\.[01]\\.[0-9]+|29\\.2\\.0");
 
     private ClusterConditions() {}
 

@@ -344,7 +344,8 @@ final class TaskStory {
             if (error.contains("bind source path does not exist")) {
                 return List.of(new Hint(
                         "create that path on " + nodeOf(task) + ", or keep the service off that node",
-                        "docker service update --constraint-add " + Words.shell("node.id!=" + task.getNodeId()) + " " + service));
+                        "docker service update --constraint-add " + Words.shell("node.id!=" + task.getNodeId()) + " "
+                                + service));
             }
             if (error.contains("image") || error.contains("manifest") || error.contains("pull")) {
                 String image = Words.imageOf(spec);

@@ -255,7 +255,8 @@ final class Daemon {
                 configuration.dataRoot(),
                 this::labels,
                 () -> configuration.log().level().compareTo(LogLevel.DEBUG) <= 0,
-                this::warnings, configuration.minApiVersion());
+                this::warnings,
+                configuration.minApiVersion());
     }
 
     private List<String> labels() {

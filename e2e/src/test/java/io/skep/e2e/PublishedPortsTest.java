@@ -3,17 +3,8 @@ package io.skep.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -21,10 +12,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Published ports on Skep's nodes: every node answers, tasks see who asks, and updates lose no request. */
 @ExtendWith(Evidence.class)
 class PublishedPortsTest {
-    private static final int PORT = 8080;
+    private static final int PORT = HttpLoad.PORT;
     private static final int REPLICAS = 10;
     private static final int UPDATES = Integer.getInteger("skep.soak.updates", 1);
-    private static final long PAUSE_NANOS = 10_000_000;
 
     /** Says its name, and who asks as well; ends at once when it is told to. */
     private static final String SERVER = """
@@ -44,61 +34,8 @@ class PublishedPortsTest {
         lab.close();
     }
 
-    private static String ask(Host host, String path) throws IOException {
-        try (Socket socket = new Socket()) {
-            socket.setSoTimeout(10_000);
-            socket.connect(new InetSocketAddress(host.address(), PORT), 10_000);
-            socket.getOutputStream().write(("GET " + path + " HTTP/1.0\r\n\r\n").getBytes(StandardCharsets.UTF_8));
-            String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            if (!answer.matches("(?s)HTTP/1\\.[01] 200.*")) {
-                throw new IOException("the answer is \"" + answer + "\"");
-            }
-            return answer.strip().substring(answer.strip().lastIndexOf('\n') + 1);
-        }
-    }
-
     private static String names(Host client, Host server) {
         return client.exec("busybox", "nslookup", "web.home", server.address()).out();
-    }
-
-    /**
-     * Clients that ask one request after the other, each on a connection of its own. The pause between them leaves the
-     * processor to the update.
-     */
-    private static final class Load implements AutoCloseable {
-        final ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
-        final AtomicInteger answered = new AtomicInteger();
-        private final List<Thread> threads = new ArrayList<>();
-        private volatile boolean ends;
-
-        Load(List<Host> hosts) {
-            for (Host host : hosts) {
-                threads.add(Thread.ofPlatform().daemon().start(() -> {
-                    while (!ends) {
-                        Instant begun = Instant.now();
-                        try {
-                            ask(host, "/name");
-                            answered.incrementAndGet();
-                        } catch (IOException e) {
-                            failures.add(begun + " to " + host.name() + ": " + e);
-                        }
-                        LockSupport.parkNanos(PAUSE_NANOS);
-                    }
-                }));
-            }
-        }
-
-        @Override
-        public void close() {
-            ends = true;
-        }
-
-        void end() throws InterruptedException {
-            close();
-            for (Thread thread : threads) {
-                thread.join();
-            }
-        }
     }
 
     @Test
@@ -153,7 +90,7 @@ class PublishedPortsTest {
                     () -> {
                         for (int i = 0; i < REPLICAS; i++) {
                             try {
-                                answers.add(ask(host, "/cgi-bin/who"));
+                                answers.add(HttpLoad.get(host, "/cgi-bin/who"));
                             } catch (IOException e) {
                                 answers.add(e.toString());
                             }
@@ -178,7 +115,7 @@ class PublishedPortsTest {
     }
 
     private void updateUnderLoad(Host manager, String image) throws InterruptedException {
-        try (Load load = new Load(lab.hosts())) {
+        try (HttpLoad load = new HttpLoad(lab.hosts())) {
             manager.docker("service", "update", "--no-resolve-image", "--image", image, "web")
                     .expect();
             load.end();

@@ -1,0 +1,67 @@
+package io.skep.cli;
+
+import io.skep.common.NodeCondition;
+import io.skep.daemon.config.Host;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The node conditions that the local daemon reports, as findings of {@code skep doctor}. */
+final class ConditionFindings {
+    private static final String SUBJECT = "conditions";
+    private static final String UNIX = "unix://";
+    private static final int TIMEOUT_SECONDS = 10;
+
+    private ConditionFindings() {}
+
+    /**
+     * Queries the first socket that a Skep daemon listens on. Returns nothing if there is none.
+     *
+     * @param dockerHost the value of {@code DOCKER_HOST}, used if it is a Unix socket
+     */
+    static List<Finding> of(List<Host> configured, @Nullable String dockerHost) {
+        List<String> hosts = new ArrayList<>();
+        hosts.add(String.valueOf(dockerHost));
+        configured.forEach(host -> hosts.add(host.toString()));
+        hosts.addAll(List.of(UNIX + "/run/skep.sock", UNIX + "/run/docker.sock"));
+        return CompletableFuture.supplyAsync(() -> query(hosts), Thread::startVirtualThread)
+                .completeOnTimeout(
+                        List.of(Finding.warn(
+                                SUBJECT,
+                                "the daemon did not respond within " + TIMEOUT_SECONDS + " s",
+                                "see journalctl -u skepd")),
+                        TIMEOUT_SECONDS,
+                        TimeUnit.SECONDS)
+                .join();
+    }
+
+    private static List<Finding> query(List<String> hosts) {
+        for (String host : hosts) {
+            if (host.startsWith(UNIX) && Files.exists(Path.of(host.substring(UNIX.length())))) {
+                try {
+                    return findings(new EngineApi(host).get("/skep/conditions"));
+                } catch (IOException _) {
+                    // A stale socket, a Docker Engine, or a socket that this user may not open.
+                }
+            }
+        }
+        return List.of();
+    }
+
+    private static List<Finding> findings(Map<?, ?> response) {
+        List<Finding> findings = new ArrayList<>();
+        for (Map<?, ?> condition : WhyCommand.objects(response, "Conditions")) {
+            String node = condition.get("Node") instanceof String name ? "node " + name + ": " : "";
+            String text =
+                    NodeCondition.text(WhyCommand.text(condition, "Message"), String.valueOf(condition.get("Fix")));
+            findings.add(Finding.warn(WhyCommand.text(condition, "Type").replace('_', ' '), node + text, ""));
+        }
+        return findings.isEmpty() ? List.of(Finding.ok(SUBJECT, "the daemon reports none")) : findings;
+    }
+}

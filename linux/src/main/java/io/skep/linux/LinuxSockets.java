@@ -23,6 +23,7 @@ public final class LinuxSockets {
     public static final int IPPROTO_ICMP = 1;
     public static final int IPPROTO_ICMPV6 = 58;
     public static final int IPPROTO_SCTP = 132;
+    public static final int IPPROTO_RAW = 255;
 
     private static final int AF_UNIX = 1;
     private static final int SOCK_NONBLOCK = 0x800;
@@ -51,6 +52,7 @@ public final class LinuxSockets {
     private static final MemorySegment BIND = NativeCall.function("bind");
     private static final MemorySegment LISTEN = NativeCall.function("listen");
     private static final MemorySegment SETSOCKOPT = NativeCall.function("setsockopt");
+    private static final MemorySegment GETSOCKOPT = NativeCall.function("getsockopt");
     private static final MemorySegment GETSOCKNAME = NativeCall.function("getsockname");
     private static final MemorySegment SEND = NativeCall.function("send");
     private static final MemorySegment SENDTO = NativeCall.function("sendto");
@@ -139,6 +141,18 @@ public final class LinuxSockets {
     /** Lets a netlink socket also receive the notifications of each namespace that has an id in its own. */
     public static void listenToAllNamespaces(int descriptor) throws LinuxException {
         setOption(descriptor, SOL_NETLINK, NETLINK_LISTEN_ALL_NSID, 1, "listen to other network namespaces");
+    }
+
+    /** Reads a socket option that takes its arguments from the buffer it fills. */
+    public static byte[] option(int descriptor, int level, int option, byte[] request) throws LinuxException {
+        try (NativeCall call = new NativeCall()) {
+            MemorySegment value = call.memory(request.length).copyFrom(MemorySegment.ofArray(request));
+            MemorySegment length = call.memory(Integer.BYTES);
+            length.set(ValueLayout.JAVA_INT, 0, request.length);
+            call.check(
+                    call.call(GETSOCKOPT, descriptor, level, option, value.address(), length.address()), "getsockopt");
+            return value.toArray(ValueLayout.JAVA_BYTE);
+        }
     }
 
     static void setOption(int descriptor, int level, int option, int value, String what) throws LinuxException {

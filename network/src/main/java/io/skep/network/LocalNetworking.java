@@ -47,6 +47,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,7 +78,10 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private static final int PORT_MAX = 65535;
 
     /** The place of a container that runs. */
-    private static final class Live {
+    private final class Live implements NetworkCheck.Place {
+        /** Held while endpoints are removed, so that the reconciler does not restore them. */
+        final ReentrantLock removal = new ReentrantLock();
+
         volatile Sandbox sandbox;
         final @Nullable NetworkNamespace namespace;
         final List<PortReservations.Held> held = new ArrayList<>();
@@ -85,9 +90,49 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         @Nullable
         DnsServer server;
 
+        /** Whether the container has stopped. Guarded by {@link #removal}. */
+        boolean released;
+
         Live(Sandbox sandbox, @Nullable NetworkNamespace namespace) {
             this.sandbox = sandbox;
             this.namespace = namespace;
+        }
+
+        @Override
+        public Sandbox sandbox() {
+            return sandbox;
+        }
+
+        @Override
+        public @Nullable NetworkNamespace namespace() {
+            return namespace;
+        }
+
+        @Override
+        public DnsServer.@Nullable Names names() {
+            return server == null ? null : new KnownNames(this);
+        }
+
+        @Override
+        public boolean whileStable(Differences.Step step) throws IOException {
+            if (!removal.tryLock()) {
+                return false;
+            }
+            try {
+                if (!released) {
+                    step.run();
+                }
+                return true;
+            } finally {
+                removal.unlock();
+            }
+        }
+
+        @Override
+        public void restoreGateways(SandboxEndpoint endpoint) throws IOException {
+            if (gatewayEndpoint(sandbox.getEndpointsList()).equals(Optional.of(endpoint))) {
+                setGateways(this);
+            }
         }
     }
 
@@ -101,6 +146,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private final ExecutorService executor;
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Live> byContainer = new ConcurrentHashMap<>();
+    private volatile @Nullable HostReconciler reconciler;
 
     /**
      * @param folder where namespaces are kept; it ends with the machine
@@ -468,8 +514,8 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             }
             startServer(live, container);
             List<Link> links = links(live, true);
-            List<Mounted> mounted =
-                    files.write(container, chosen(live.sandbox), live.server != null, hostGateway(live.sandbox), links);
+            List<Mounted> mounted = files.write(
+                    container, inHostsFile(live.sandbox), live.server != null, hostGateway(live.sandbox), links);
             save(live);
             tellLinked(container.getName());
             return new Attached(
@@ -540,7 +586,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                     .anyMatch(link -> Link.target(link).equals(name))) {
                 files.writeHosts(
                         files.record(each.sandbox.getContainerId()),
-                        chosen(each.sandbox),
+                        inHostsFile(each.sandbox),
                         hostGateway(each.sandbox),
                         links(each, false));
             }
@@ -558,7 +604,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 .addAllLinks(container.getHostConfig().getLinksList())
                 .build();
         try {
-            files.writeHosts(container, chosen(live.sandbox), hostGateway(live.sandbox), links(live, false));
+            files.writeHosts(container, inHostsFile(live.sandbox), hostGateway(live.sandbox), links(live, false));
             save(live);
         } catch (IOException e) {
             throw EngineException.internal(
@@ -760,14 +806,23 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                     EndpointSettings.getDefaultInstance(),
                     EndpointIpamConfig.getDefaultInstance());
         } else if (!wanted && there != null) {
-            SandboxEndpoint gone = there;
+            remove(live, there);
+        }
+    }
+
+    /** Takes a running container out of one network. */
+    private void remove(Live live, SandboxEndpoint endpoint) throws IOException {
+        live.removal.lock();
+        try {
+            leave(live.sandbox.getContainerId(), endpoint);
             live.sandbox = live.sandbox.toBuilder()
                     .clearEndpoints()
                     .addAllEndpoints(live.sandbox.getEndpointsList().stream()
-                            .filter(each -> !each.equals(gone))
+                            .filter(each -> !each.equals(endpoint))
                             .toList())
                     .build();
-            leave(container.getId(), gone);
+        } finally {
+            live.removal.unlock();
         }
     }
 
@@ -845,6 +900,14 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 .toList();
     }
 
+    /** Returns the endpoints that a container's host name resolves to. Others cannot use its ingress address. */
+    private List<SandboxEndpoint> inHostsFile(Sandbox sandbox) {
+        List<SandboxEndpoint> usable = chosen(sandbox).stream()
+                .filter(each -> !networks.isIngress(each.getNetworkId()))
+                .toList();
+        return usable.isEmpty() ? chosen(sandbox) : usable;
+    }
+
     private static boolean hasGateway(SandboxEndpoint endpoint) {
         return !endpoint.getSettings().getGateway().isEmpty()
                 || !endpoint.getSettings().getIpv6Gateway().isEmpty();
@@ -913,6 +976,12 @@ public final class LocalNetworking implements Networking, AutoCloseable {
      * then.
      */
     private void release(Live live) throws IOException {
+        live.removal.lock();
+        try {
+            live.released = true;
+        } finally {
+            live.removal.unlock();
+        }
         String id = live.sandbox.getContainerId();
         if (live.server != null) {
             live.server.close();
@@ -974,23 +1043,12 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         if (!named || live.server != null || namespace == null) {
             return;
         }
-        // Servers that the user names are reached as the container reaches them, those of the host from the host.
-        List<String> asked = live.sandbox.getDnsList();
-        boolean ofHost = asked.isEmpty();
-        List<String> servers = !ofHost
-                ? asked
-                : networks.settings().dns().isEmpty()
-                        ? NetworkFiles.ofHost().servers()
-                        : networks.settings().dns();
-        List<DnsServer.Upstream> upstreams = new ArrayList<>();
-        for (String server : servers) {
-            try {
-                upstreams.add(new DnsServer.Upstream(Subnet.address(server), ofHost ? networks.host() : namespace));
-            } catch (IllegalArgumentException e) {
-                LOG.debug("the name server {} is left out: {}", server, e.getMessage());
-            }
-        }
-        live.server = new DnsServer(namespace, new KnownNames(live), upstreams, live.sandbox.getNdotsGiven(), executor);
+        live.server = new DnsServer(
+                namespace,
+                new KnownNames(live),
+                files.upstreams(live.sandbox.getDnsList(), namespace, networks.host()),
+                live.sandbox.getNdotsGiven(),
+                executor);
     }
 
     /** What one container knows of the others in its networks. */
@@ -1057,6 +1115,10 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         public Optional<String> name(InetAddress address) {
             String text = Subnet.text(address);
             for (SandboxEndpoint own : asking.sandbox.getEndpointsList()) {
+                if (networks.isIngress(own.getNetworkId())) {
+                    // Tasks of all stacks share it, and must not learn each other's names.
+                    continue;
+                }
                 Optional<String> name = networks.isNamedInSwarm(own.getNetworkId())
                         ? networks.cluster().name(own.getNetworkId(), address)
                         : Optional.empty();
@@ -1196,7 +1258,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 startServer(live, container);
                 files.write(
                         container,
-                        chosen(live.sandbox),
+                        inHostsFile(live.sandbox),
                         live.server != null,
                         hostGateway(live.sandbox),
                         links(live, false));
@@ -1204,7 +1266,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 done = true;
             } finally {
                 if (!done) {
-                    leave(container.getId(), made);
+                    remove(live, made);
                     live.sandbox = before;
                 }
             }
@@ -1242,19 +1304,12 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
         if (live != null && there.isPresent()) {
             try {
-                Sandbox.Builder sandbox = live.sandbox.toBuilder().clearEndpoints();
-                for (SandboxEndpoint each : live.sandbox.getEndpointsList()) {
-                    if (!each.equals(there.get())) {
-                        sandbox.addEndpoints(each);
-                    }
-                }
-                leave(container.getId(), there.get());
+                remove(live, there.get());
                 if (network.isBranched()) {
                     Branches.delete(requireNamespace(live), there.get().getLink());
                 }
-                live.sandbox = sandbox.build();
                 follow(live, container);
-                files.writeHosts(container, chosen(live.sandbox), hostGateway(live.sandbox), links(live, false));
+                files.writeHosts(container, inHostsFile(live.sandbox), hostGateway(live.sandbox), links(live, false));
                 save(live);
             } catch (IOException e) {
                 throw EngineException.internal(
@@ -1293,8 +1348,38 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     // ---- after a start of the engine
 
+    /** Has the host's network state repaired from the end of {@link #recover} until this is closed. */
+    public void reconcileHost() throws IOException {
+        reconciler = new HostReconciler(networks.host(), networks.conditions(), this::reconcileOnce);
+    }
+
+    Differences reconcileOnce(boolean ruleset, Predicate<String> due) throws IOException {
+        Differences differences = Differences.repairing(containerNames(), ruleset, due);
+        new NetworkCheck(networks, folder, byContainer.values(), differences).run(List.of());
+        return differences;
+    }
+
+    private Map<String, String> containerNames() {
+        Map<String, String> names = new HashMap<>();
+        byContainer.forEach((id, live) -> names.put(id, live.sandbox.getContainerName()));
+        return names;
+    }
+
     @Override
     public void recover(Set<String> supposedToRun) throws IOException {
+        boolean done = false;
+        try {
+            recoverSandboxes(supposedToRun);
+            done = true;
+        } finally {
+            HostReconciler current = reconciler;
+            if (current != null) {
+                current.start(!done);
+            }
+        }
+    }
+
+    private void recoverSandboxes(Set<String> supposedToRun) throws IOException {
         Set<String> links = new HashSet<>();
         Set<String> used = new HashSet<>();
         Map<String, List<Firewall.Published>> published = new HashMap<>();
@@ -1405,15 +1490,10 @@ public final class LocalNetworking implements Networking, AutoCloseable {
      * @param given what managers know, or nothing at a node that is none
      */
     public List<Differences.Difference> differences(List<GivenAddress> given) throws IOException {
-        NetworkCheck check = new NetworkCheck(
-                networks,
-                folder,
-                byContainer.values().stream()
-                        .map(each -> new NetworkCheck.Place(
-                                each.sandbox, each.namespace, each.server == null ? null : new KnownNames(each)))
-                        .toList());
+        Differences differences = new Differences(containerNames());
         try {
-            return check.run(given);
+            new NetworkCheck(networks, folder, List.copyOf(byContainer.values()), differences).run(given);
+            return differences.found();
         } catch (IOException | UncheckedIOException e) {
             Throwable cause = e instanceof UncheckedIOException ? e.getCause() : e;
             if (cause instanceof LinuxException gone && gone.number() == LinuxException.ENOENT) {
@@ -1433,6 +1513,10 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     /** Closes sockets, as the end of the process does. */
     public void letGo() throws IOException {
+        HostReconciler current = reconciler;
+        if (current != null) {
+            current.close();
+        }
         for (Live live : byContainer.values()) {
             if (live.server != null) {
                 live.server.close();

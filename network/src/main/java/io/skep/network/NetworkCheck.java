@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Compares what the kernel has for containers with what the engine says of them: each part is told by the code that
  * makes it, and read back from the kernel. What changes meanwhile may be told as a difference; whoever asks looks
- * again.
+ * again. {@link HostReconciler} runs the same comparison with repairs.
  *
  * <p>Threads: one.
  */
@@ -39,56 +39,81 @@ final class NetworkCheck {
     /** A container's name server is asked for no more names than these. */
     private static final int NAMES_MAX = 100;
 
-    /**
-     * A container that has a place in networks.
-     *
-     * @param namespace nothing for that of the host
-     * @param names what its name server knows, or nothing if it has none
-     */
-    record Place(Sandbox sandbox, @Nullable NetworkNamespace namespace, DnsServer.@Nullable Names names) {}
+    /** A container that has a place in networks. */
+    interface Place {
+        Sandbox sandbox();
+
+        /** Returns null for that of the host. */
+        @Nullable
+        NetworkNamespace namespace();
+
+        /** Returns what its name server knows, or null if it has none. */
+        DnsServer.@Nullable Names names();
+
+        /** Runs a step while its endpoints cannot change; returns false, without waiting, if they are changing. */
+        boolean whileStable(Differences.Step step) throws IOException;
+
+        /** Adds its default routes again, if they use this endpoint. */
+        void restoreGateways(SandboxEndpoint endpoint) throws IOException;
+    }
 
     private final Networks networks;
     private final Path folder;
-    private final Collection<Place> places;
+    private final Collection<? extends Place> places;
     private final Differences differences;
 
     /**
      * @param folder of the namespaces of containers
      * @param places those of all containers that run
      */
-    NetworkCheck(Networks networks, Path folder, Collection<Place> places) {
+    NetworkCheck(Networks networks, Path folder, Collection<? extends Place> places, Differences differences) {
         this.networks = networks;
         this.folder = folder;
         this.places = places;
-        differences = new Differences(places.stream()
-                .map(Place::sandbox)
-                .collect(Collectors.toMap(Sandbox::getContainerId, Sandbox::getContainerName)));
+        this.differences = differences;
     }
 
-    List<Differences.Difference> run(List<GivenAddress> given) throws IOException {
-        Inventory host = Inventory.of(networks.host());
-        Set<String> links = new HashSet<>(networks.compareBridges(differences, host));
+    /** The reconciler leaves out what it never repairs: the inside of containers, and leftovers. */
+    void run(List<GivenAddress> given) throws IOException {
+        Set<String> links = new HashSet<>(networks.compareBridges(differences));
         for (Place place : places) {
-            compare(host, place, links);
-        }
-        for (Netlink.Link link : host.links()) {
-            if (networks.bridges().made(link) && !links.contains(link.name())) {
-                differences.add(
-                        "this host",
-                        "the link " + link.name() + " is left over: no container and no network has it",
-                        "take it away: ip link delete " + link.name());
+            if (!place.whileStable(() -> compareVeths(place))) {
+                differences.postpone();
             }
         }
-        compareNamespaces();
-        Path drafts = folder.resolveSibling("network-check");
+        if (!differences.isRepairing()) {
+            for (Place place : places) {
+                compareInside(place, links);
+            }
+            compareLinks(links);
+            compareNamespaces();
+        }
+        Path drafts = folder.resolveSibling(differences.isRepairing() ? "network-repair" : "network-check");
         try (FilterComparison comparison = new FilterComparison(drafts, differences)) {
             networks.compare(comparison, given);
         }
-        return differences.found();
+    }
+
+    private String where(Place place, SandboxEndpoint endpoint) {
+        return differences.container(place.sandbox().getContainerId()) + " in network " + endpoint.getNetworkName();
+    }
+
+    private void compareVeths(Place place) throws IOException {
+        NetworkNamespace namespace = place.namespace();
+        for (SandboxEndpoint endpoint : place.sandbox().getEndpointsList()) {
+            LocalNetwork network = networks.byId(endpoint.getNetworkId());
+            if (namespace != null && network != null && network.isBridge()) {
+                Bridges.Cable cable = BridgeDriver.cable(network, endpoint);
+                networks.bridges().reconcile(differences, where(place, endpoint), cable, () -> {
+                    networks.bridges().plug(namespace, cable);
+                    place.restoreGateways(endpoint);
+                });
+            }
+        }
     }
 
     /** @param links gets the names of the container's links on the host */
-    private void compare(Inventory host, Place place, Set<String> links) throws IOException {
+    private void compareInside(Place place, Set<String> links) throws IOException {
         NetworkNamespace namespace = place.namespace();
         if (namespace == null) {
             return;
@@ -105,11 +130,10 @@ final class NetworkCheck {
         Inventory container = Inventory.of(namespace);
         for (SandboxEndpoint endpoint : place.sandbox().getEndpointsList()) {
             LocalNetwork network = networks.requireNetwork(endpoint.getNetworkId());
-            String where = differences.container(id) + " in network " + endpoint.getNetworkName();
+            String where = where(place, endpoint);
             if (network.isBridge()) {
                 Bridges.Cable cable = BridgeDriver.cable(network, endpoint);
                 links.add(cable.hostLink());
-                host.comparePort(differences, where, cable.hostLink(), cable.bridge(), Differences.RESTART_CONTAINER);
                 container.compareContainerEnd(differences, where, cable);
             } else if (network.isBranched()) {
                 container.compareLink(
@@ -129,8 +153,9 @@ final class NetworkCheck {
                         Differences.RESTART_CONTAINER);
             }
         }
-        if (place.names() != null) {
-            compareNames(differences.container(id), namespace, place.sandbox(), place.names());
+        DnsServer.Names names = place.names();
+        if (names != null) {
+            compareNames(differences.container(id), namespace, place.sandbox(), names);
         }
     }
 
@@ -189,6 +214,17 @@ final class NetworkCheck {
     }
 
     // ---- what nobody needs
+
+    private void compareLinks(Set<String> wanted) throws IOException {
+        for (Netlink.Link link : differences.inventory(networks.host()).links()) {
+            if (networks.bridges().made(link) && !wanted.contains(link.name())) {
+                differences.add(
+                        "this host",
+                        "the link " + link.name() + " is left over: no container and no network has it",
+                        "take it away: ip link delete " + link.name());
+            }
+        }
+    }
 
     private void compareNamespaces() throws IOException {
         Set<Path> known = places.stream()

@@ -2,6 +2,7 @@ package io.skep.network;
 
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
+import io.skep.common.NodeConditions;
 import io.skep.common.Times;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.NetworkIpam;
@@ -15,14 +16,15 @@ import io.skep.network.kernel.Differences;
 import io.skep.network.kernel.FilterComparison;
 import io.skep.network.kernel.Firewall;
 import io.skep.network.kernel.HostEcho;
-import io.skep.network.kernel.Inventory;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortReservations;
 import io.skep.network.kernel.Subnet;
+import io.skep.network.kernel.Sysctl;
 import io.skep.network.overlay.ClusterNetworks;
 import io.skep.network.overlay.GivenAddress;
 import io.skep.network.overlay.OverlayNetwork;
 import io.skep.network.service.KernelServiceNetwork;
+import io.skep.network.service.UdpFlows;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -88,6 +90,7 @@ public final class Networks implements AutoCloseable {
     private final NetworkSettings settings;
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
+    private final NodeConditions conditions;
     private final Bridges bridges;
     private final Firewall firewall;
     private final NetworkNamespace host;
@@ -106,6 +109,7 @@ public final class Networks implements AutoCloseable {
      * @param folder of the records
      * @param execRoot where files are that end with the machine
      * @param host the network namespace of the host
+     * @param conditions gets failed repairs and the problems of the routing mesh
      */
     public Networks(
             Path folder,
@@ -113,8 +117,10 @@ public final class Networks implements AutoCloseable {
             NetworkNamespace host,
             NetworkSettings settings,
             InstantSource clock,
-            Consumer<EngineEvent> events)
+            Consumer<EngineEvent> events,
+            NodeConditions conditions)
             throws IOException {
+        this.conditions = conditions;
         this.folder = folder;
         this.rulesMark = execRoot.resolve("network-rules");
         this.clusterFolder = execRoot.resolve("cluster-networks");
@@ -128,6 +134,18 @@ public final class Networks implements AutoCloseable {
         Files.createDirectories(folder);
         load();
         predefine();
+    }
+
+    /** Creates networks whose conditions nobody reads. */
+    public Networks(
+            Path folder,
+            Path execRoot,
+            NetworkNamespace host,
+            NetworkSettings settings,
+            InstantSource clock,
+            Consumer<EngineEvent> events)
+            throws IOException {
+        this(folder, execRoot, host, settings, clock, events, new NodeConditions(clock));
     }
 
     private static String tag(Path execRoot) {
@@ -533,9 +551,19 @@ public final class Networks implements AutoCloseable {
                 .map(each -> Subnet.parse(each.getIpv4Address()).address());
     }
 
+    @Nullable
+    LocalNetwork byId(String id) {
+        return byId.get(id);
+    }
+
     boolean isOverlay(String id) {
         LocalNetwork network = byId.get(id);
         return network != null && network.isOverlay();
+    }
+
+    boolean isIngress(String id) {
+        LocalNetwork network = byId.get(id);
+        return network != null && network.record().getIngress();
     }
 
     boolean isNamedInSwarm(String id) {
@@ -574,7 +602,7 @@ public final class Networks implements AutoCloseable {
                         host,
                         clusterFolder,
                         "skep " + tag,
-                        new KernelServiceNetwork(host, new PortReservations(host)),
+                        new KernelServiceNetwork(host, new PortReservations(host), conditions),
                         new OwnGossip(clusterFolder),
                         new HostEcho(host));
             }
@@ -936,6 +964,10 @@ public final class Networks implements AutoCloseable {
         return bridges;
     }
 
+    NodeConditions conditions() {
+        return conditions;
+    }
+
     NetworkSettings settings() {
         return settings;
     }
@@ -1007,6 +1039,7 @@ public final class Networks implements AutoCloseable {
                 ports.isEmpty() ? published.remove(containerId) : published.put(containerId, ports);
         if (!ports.equals(before == null ? List.of() : before)) {
             applyRules();
+            UdpFlows.follow(host, before == null ? List.of() : before, ports);
         }
     }
 
@@ -1062,28 +1095,60 @@ public final class Networks implements AutoCloseable {
         }
     }
 
-    /** Names what is missing of bridges, and returns the names of all that there should be. */
-    List<String> compareBridges(Differences found, Inventory there) {
-        List<String> names = new ArrayList<>();
-        for (LocalNetwork network : byId.values()) {
-            if (network.isBridge() && network.made()) {
-                names.add(network.link());
-                there.compareLink(
-                        found,
-                        "network " + network.name(),
-                        network.link(),
-                        network.record().getLinkOfOthers() ? List.of() : network.bridgeAddresses(),
-                        Differences.RESTART_ENGINE);
+    /** Compares bridges and sysctls, and returns the names of all bridges that there should be. */
+    List<String> compareBridges(Differences differences) throws IOException {
+        if (byId.values().stream().anyMatch(LocalNetwork::made)) {
+            // Read before the lock is taken, which starting containers need.
+            var _ = differences.inventory(host);
+        }
+        lock.lock();
+        try {
+            List<String> names = new ArrayList<>();
+            boolean six = false;
+            for (LocalNetwork network : byId.values()) {
+                if (network.isBridge() && network.made()) {
+                    names.add(network.link());
+                    six |= network.subnets().stream().anyMatch(each -> !each.isIpv4());
+                    compareBridge(differences, network);
+                }
+            }
+            if (settings.forward() && !names.isEmpty()) {
+                for (Sysctl sysctl : Bridges.forwarding(six)) {
+                    differences.reconcileSysctl(host, "this host", sysctl);
+                }
+            }
+            return names;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void compareBridge(Differences differences, LocalNetwork network) throws IOException {
+        String where = "network " + network.name();
+        List<Subnet> addresses = List.of();
+        if (network.record().getLinkOfOthers()) {
+            differences
+                    .inventory(host)
+                    .compareLink(differences, where, network.link(), addresses, "restore the bridge: it is not Skep's");
+        } else {
+            addresses = network.bridgeAddresses();
+            bridges.reconcile(differences, where, network.link(), addresses, network.mtu());
+            if (differences
+                    .inventory(host)
+                    .link(network.link())
+                    .filter(bridges::made)
+                    .isEmpty()) {
+                return;
             }
         }
-        return names;
+        for (Sysctl sysctl : Bridges.sysctls(network.link(), addresses)) {
+            differences.reconcileSysctl(host, where, sysctl);
+        }
     }
 
     /** Names what is other in the packet filter, and in the networks of the swarm. */
     void compare(FilterComparison comparison, List<GivenAddress> given) throws IOException {
-        if (byId.values().stream().anyMatch(each -> each.isBridge() && each.made())) {
-            firewall.compare(comparison);
-        }
+        firewall.compare(comparison);
         if (!warning().isEmpty()) {
             comparison.differences().add("firewall of this host", warning(), "change the firewall as it says");
         }
@@ -1099,13 +1164,9 @@ public final class Networks implements AutoCloseable {
         }
     }
 
-    /** Keeps a firewall of the host that was set up or started anew from cutting containers off. */
+    /** Does nothing. */
     public void keepThrough() {
-        try {
-            firewall.keepThrough();
-        } catch (IOException e) {
-            LOG.warn("A firewall of this host may hold up what containers send: {}", e.getMessage());
-        }
+        // The reconciler does this.
     }
 
     /** Returns what of the host cuts containers off and what to do about it, or nothing. */

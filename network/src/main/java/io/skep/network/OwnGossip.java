@@ -11,22 +11,27 @@ import java.nio.file.Path;
 
 /**
  * Lets other nodes hear of this one under a name that lasts as long as the machine runs, so that a daemon that starts
- * anew is not missed.
+ * anew is not missed. A new address needs a new name: nodes reject a known name at another address.
  */
 final class OwnGossip implements ClusterNetworks.GossipOpener {
     private final Path file;
+    private final Path addressFile;
 
     OwnGossip(Path folder) {
         file = folder.resolve("name");
+        addressFile = folder.resolve("address");
     }
 
     @Override
     public Gossip open(ClusterPlace place, Gossip.Listener listener) throws IOException {
         String name = Files.exists(file) ? Files.readString(file) : "";
-        if (name.isEmpty()) {
+        String address = place.advertised().getHostAddress();
+        if (name.isEmpty()
+                || (Files.exists(addressFile) && !Files.readString(addressFile).equals(address))) {
             name = GossipNode.newName();
             Files.writeString(file, name);
         }
+        Files.writeString(addressFile, address);
         return new GossipNode(
                 name, new InetSocketAddress(place.listen(), GossipNode.PORT), place.advertised(), listener);
     }

@@ -305,6 +305,14 @@ public final class Bridges {
                         .comparePort(
                                 differences, where, cable.hostLink(), cable.bridge(), Differences.RESTART_CONTAINER),
                 () -> {
+                    if (hardwareOfBridges.containsKey(cable.bridge())
+                            && differences
+                                    .inventory(host)
+                                    .link(cable.bridge())
+                                    .filter(this::made)
+                                    .isEmpty()) {
+                        throw new IOException("the bridge " + cable.bridge() + " is missing, or is not Skep's");
+                    }
                     if (!reattach(cable)) {
                         plug.run();
                     }

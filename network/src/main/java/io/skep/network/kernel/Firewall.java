@@ -8,6 +8,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The packet filter of one engine: a table of its own in nftables, which each change replaces as a whole, in one step
@@ -29,6 +32,7 @@ import java.util.stream.Stream;
  * <p>Threads: any. Changes that arrive while one is made are made together by the next.
  */
 public final class Firewall {
+    private static final Logger LOG = LoggerFactory.getLogger(Firewall.class);
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9_.:@+-]{1,15}");
 
     /**
@@ -70,6 +74,15 @@ public final class Firewall {
             return Stream.concat(bridges.stream().map(Bridge::name), tunnels.stream())
                     .toList();
         }
+
+        /** Whether the first packet of a flow may be subject to NAT. */
+        private boolean mayTranslate(Conntrack.Flow flow) {
+            return published.stream()
+                            .anyMatch(each -> each.protocol().equals(flow.protocol()) && each.port() == flow.port())
+                    || bridges.stream()
+                            .flatMap(each -> each.subnets().stream())
+                            .anyMatch(each -> each.contains(flow.source()));
+        }
     }
 
     private final NetworkNamespace host;
@@ -80,7 +93,9 @@ public final class Firewall {
     private final AtomicLong asked = new AtomicLong();
     private long done;
     private List<String> letThrough = List.of();
-    private int generation;
+
+    /** What the kernel should have: the rules of the last {@link #apply}, or null without a table. */
+    private @Nullable Rules applied;
 
     /**
      * @param table its name, which no other engine of the host has
@@ -103,10 +118,10 @@ public final class Firewall {
             }
             long newest = asked.get();
             Rules wanted = rules.get();
+            applied = wanted;
             var _ = run(text(table, wanted), "nft", "-f", "-");
             if (!wanted.letThrough().equals(letThrough)) {
-                ofHost.letThrough(wanted.letThrough());
-                letThrough = wanted.letThrough();
+                letThrough(wanted.letThrough());
             }
             done = newest;
         } finally {
@@ -114,37 +129,46 @@ public final class Firewall {
         }
     }
 
-    /**
-     * Lets bridges through what somebody has set up since the last look. To be called often: without any change of the
-     * packet filter it costs one question to the kernel, where nobody uses the older iptables.
-     */
-    public void keepThrough() throws IOException {
-        lock.lock();
+    private void letThrough(List<String> links) {
+        letThrough = links;
         try {
-            if (letThrough.isEmpty()) {
-                return;
-            }
-            int now = host.run(Netlink::filterGeneration);
-            if (now == generation) {
-                ofHost.letThroughOlder(letThrough);
-            } else {
-                ofHost.letThrough(letThrough);
-                generation = now;
-            }
-        } finally {
-            lock.unlock();
+            ofHost.letThrough(links);
+        } catch (IOException e) {
+            LOG.warn("failed to update the rules for containers in the host's firewall: {}", e.getMessage());
         }
     }
 
-    /** Names what is other in the kernel than it should be by now. */
+    /** Compares the table, and the rules in the host's own firewall, with what was applied last. */
     public void compare(FilterComparison comparison) throws IOException {
+        Differences differences = comparison.differences();
+        if (!differences.includesRuleset()) {
+            return;
+        }
         lock.lock();
         try {
-            comparison.compare(
-                    "bridges and published ports of containers",
-                    host,
-                    "inet " + table,
-                    draft -> Programs.run(draft, text(table, rules.get()), "nft", "-f", "-"));
+            Rules wanted = applied;
+            if (wanted == null) {
+                return;
+            }
+            differences.reconcile(
+                    "nftables table " + table,
+                    () -> comparison.compare(
+                            "bridges and published ports of containers",
+                            host,
+                            "inet " + table,
+                            draft -> Programs.run(draft, text(table, wanted), "nft", "-f", "-")),
+                    () -> {
+                        var _ = run(text(table, wanted), "nft", "-f", "-");
+                        Conntrack.deleteUntranslated(host, wanted::mayTranslate);
+                    });
+            differences.reconcile(
+                    "rules in the host's firewall",
+                    () -> {
+                        if (differences.includesRuleset()) {
+                            ofHost.compare(differences, wanted.letThrough());
+                        }
+                    },
+                    () -> ofHost.letThrough(wanted.letThrough()));
         } finally {
             lock.unlock();
         }
@@ -154,9 +178,9 @@ public final class Firewall {
     public void remove() throws IOException {
         lock.lock();
         try {
+            applied = null;
             var _ = run("table inet " + table + "\ndelete table inet " + table + "\n", "nft", "-f", "-");
-            ofHost.letThrough(List.of());
-            letThrough = List.of();
+            letThrough(List.of());
         } finally {
             lock.unlock();
         }

@@ -1,12 +1,9 @@
 package io.skep.network.kernel;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -24,11 +21,6 @@ import org.slf4j.LoggerFactory;
  */
 final class HostFirewall {
     private static final Logger LOG = LoggerFactory.getLogger(HostFirewall.class);
-
-    /** The tables of the older iptables; no change of them can be seen but by looking. */
-    private static final Map<String, Path> OLDER = Map.of(
-            "iptables-legacy", Path.of("/proc/thread-self/net/ip_tables_names"),
-            "ip6tables-legacy", Path.of("/proc/thread-self/net/ip6_tables_names"));
 
     private static final Pattern TABLE = Pattern.compile("table (\\S+ \\S+) \\{.*");
     private static final Pattern CHAIN = Pattern.compile("\\s*chain (\\S+) \\{.*");
@@ -50,26 +42,57 @@ final class HostFirewall {
         return warning;
     }
 
-    /** Lets what comes from or goes to these links through, and no others. */
-    void letThrough(List<String> links) {
-        letThroughIptables("iptables", links);
-        letThroughIptables("ip6tables", links);
-        letThroughOlder(links);
-        letThroughNftables(links);
+    /**
+     * Lets what comes from or goes to these links through, and no others.
+     *
+     * @throws IOException when iptables rejects the rules; the other firewalls are changed all the same
+     */
+    void letThrough(List<String> links) throws IOException {
+        IOException failure = null;
+        for (Change change : changes(links)) {
+            try {
+                var _ = run(change.batch(), change.command().toArray(String[]::new));
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
     }
 
-    /** Does the part of it that is needed although nothing of nftables has changed. */
-    void letThroughOlder(List<String> links) {
-        OLDER.forEach((program, tables) -> {
+    /** Reports the chains that {@link #letThrough} would change. */
+    void compare(Differences differences, List<String> links) {
+        for (Change change : changes(links)) {
+            differences.addOfRuleset(
+                    "firewall of this host",
+                    "the rules that accept container traffic are missing or outdated in " + change.chain());
+        }
+    }
+
+    /** A batch of rules for one chain, and the command that reads it. */
+    private record Change(String chain, String batch, List<String> command) {}
+
+    private List<Change> changes(List<String> links) {
+        List<Change> changes = new ArrayList<>();
+        planIptables("iptables", links, changes);
+        planIptables("ip6tables", links, changes);
+        for (LegacyIptables table : LegacyIptables.values()) {
             try {
-                if (host.run(
-                        () -> Files.exists(tables) && Files.readString(tables).contains("filter"))) {
-                    letThroughIptables(program, links);
+                // Where iptables is the legacy one, the table has its change already.
+                if (host.run(table::isInUse) && !isDefault(table)) {
+                    planIptables(table.program(), links, changes);
                 }
             } catch (IOException e) {
-                LOG.debug("{} is not used: {}", program, e.getMessage());
+                LOG.debug("{} is not used: {}", table.program(), e.getMessage());
             }
-        });
+        }
+        planNftables(links, changes);
+        return changes;
+    }
+
+    private boolean isDefault(LegacyIptables table) throws IOException {
+        return run("", table.program().replace("-legacy", ""), "--version").contains("legacy");
     }
 
     // ---- iptables
@@ -79,7 +102,7 @@ final class HostFirewall {
     }
 
     /** A host that does not filter so is left as it is. */
-    private void letThroughIptables(String program, List<String> links) {
+    private void planIptables(String program, List<String> links, List<Change> changes) {
         try {
             String now = run("", program, "-w", "-S");
             boolean filters = now.lines()
@@ -119,7 +142,10 @@ final class HostFirewall {
             }
             batch.add("COMMIT");
             // The names end so for the older kind, too: iptables-legacy-restore.
-            var _ = run(String.join("\n", batch) + "\n", program + "-restore", "-w", "--noflush");
+            changes.add(new Change(
+                    "the chain FORWARD of " + program,
+                    String.join("\n", batch) + "\n",
+                    List.of(program + "-restore", "-w", "--noflush")));
         } catch (IOException e) {
             LOG.debug("{} is not used: {}", program, e.getMessage());
         }
@@ -127,7 +153,7 @@ final class HostFirewall {
 
     // ---- nftables
 
-    private void letThroughNftables(List<String> links) {
+    private void planNftables(List<String> links, List<Change> changes) {
         String found = "";
         try {
             String table = "";
@@ -143,12 +169,14 @@ final class HostFirewall {
                         && !table.matches("(arp|bridge|netdev) .*")
                         // Those of iptables.
                         && !(table.matches("ip6? filter") && chain.equals("FORWARD"))) {
-                    String failure = letThrough(table + " " + chain, line.contains("policy drop"), links);
+                    String failure = planChain(table + " " + chain, line.contains("policy drop"), links, changes);
                     found = failure.isEmpty() ? found : failure;
                 }
             }
         } catch (IOException e) {
-            LOG.warn("It is not known whether a firewall of this host lets containers through: {}", e.getMessage());
+            // A chain may vanish while a firewall reloads; its notification starts another pass.
+            LOG.debug("failed to read the host's firewall: {}", e.getMessage());
+            return;
         }
         if (!found.isEmpty() && !found.equals(warning)) {
             LOG.warn(found);
@@ -156,8 +184,9 @@ final class HostFirewall {
         warning = found;
     }
 
-    /** Changes one chain, if it must be; returns why that is not possible, or nothing. */
-    private String letThrough(String chain, boolean dropsRest, List<String> links) throws IOException {
+    /** Plans the change of one chain, if it needs one; returns why that is not possible, or nothing. */
+    private String planChain(String chain, boolean dropsRest, List<String> links, List<Change> changes)
+            throws IOException {
         String mark = " comment \"" + name + "\"";
         List<String> there = new ArrayList<>();
         StringBuilder batch = new StringBuilder();
@@ -198,9 +227,13 @@ final class HostFirewall {
                         .append(rule)
                         .append('\n'));
         try {
-            var _ = run(batch.toString(), "nft", "-f", "-");
+            var _ = run(batch.toString(), "nft", "--check", "-f", "-");
+            changes.add(new Change("the chain " + chain + " of nftables", batch.toString(), List.of("nft", "-f", "-")));
             return "";
         } catch (IOException e) {
+            if (String.valueOf(e.getMessage()).contains("No such file")) {
+                throw e;
+            }
             LOG.debug("{}", e.getMessage());
             return "The firewall of this host cuts containers off, in the chain " + chain
                     + " of nftables, which takes no"

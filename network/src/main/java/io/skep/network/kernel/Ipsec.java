@@ -25,11 +25,21 @@ import java.util.stream.Collectors;
  * networks. All of it is in the kernel alone and is compared with what is wanted, so whoever comes next goes on with
  * it.
  *
+ * <p>Two independent means keep packets from leaving in the clear. Without the policies, a rule of nftables drops them.
+ * Without nftables, which any firewall reload may flush, one more policy selects them by their UDP source ports and
+ * requires ESP to whichever host they go.
+ *
  * <p>Threads: one at a time.
  */
 public final class Ipsec {
     /** Known to every engine: the mark of packets that are to be encrypted, and the owner of states. */
     static final int MARK = 0xd0c4e3;
+
+    /** The source ports of encrypted networks. Other VXLAN links use ephemeral ports, which begin at 1024 or above. */
+    static final int SOURCE_PORT_FIRST = 0x300;
+
+    static final int SOURCE_PORT_LAST = 0x3ff;
+    private static final int SOURCE_PORT_MASK = 0xff00;
 
     static final int NEW_STATE = 0x10;
     static final int DELETE_STATE = 0x11;
@@ -94,6 +104,25 @@ public final class Ipsec {
     /** One direction between two hosts with one key. */
     record State(InetAddress from, InetAddress to, int number) {}
 
+    /**
+     * A policy of this class.
+     *
+     * @param from the unspecified address, as is {@code to}, for the one that selects by source ports
+     */
+    private record Policy(InetAddress from, InetAddress to, int port) {
+        static Policy bySourcePorts(Paths paths) {
+            InetAddress any = Netlink.address(new byte[paths.local().getAddress().length]);
+            return new Policy(any, any, paths.port());
+        }
+
+        NetlinkMessage deletion() {
+            return to.isAnyLocalAddress()
+                    ? message(
+                            DELETE_POLICY, selectedBySourcePorts(body(64), this).put(60, (byte) OUT))
+                    : deletePolicy(from, to, port);
+        }
+    }
+
     public Ipsec(NetworkNamespace host) {
         this.host = host;
     }
@@ -135,7 +164,11 @@ public final class Ipsec {
             try (Netlink netlink = Netlink.openForTransformations()) {
                 Set<State> before = states(netlink);
                 Set<State> now = new HashSet<>();
-                Set<InetAddress> policies = policies(netlink);
+                Set<Policy> others = policies(netlink);
+                Policy general = Policy.bySourcePorts(wanted);
+                if (!wanted.networks().isEmpty() && !others.remove(general)) {
+                    netlink.change(requireEncryption(general), "require encryption");
+                }
                 for (InetAddress peer : wanted.peers()) {
                     for (Key key : wanted.keys()) {
                         put(netlink, state(peer, wanted.local(), key), key, before, now);
@@ -144,13 +177,13 @@ public final class Ipsec {
                     State out = state(wanted.local(), peer, own);
                     put(netlink, out, own, before, now);
                     netlink.change(policy(out, wanted.port()), "encrypt what is for " + Subnet.text(peer));
-                    policies.remove(peer);
+                    others.remove(new Policy(wanted.local(), peer, wanted.port()));
                 }
                 if (!only) {
                     return true;
                 }
-                for (InetAddress peer : policies) {
-                    forget(netlink, deletePolicy(wanted.local(), peer, wanted.port()));
+                for (Policy each : others) {
+                    forget(netlink, each.deletion());
                 }
                 before.removeAll(now);
                 for (State each : before) {
@@ -162,24 +195,42 @@ public final class Ipsec {
         var _ = Programs.run(host, rules(wanted), "nft", "-f", "-");
     }
 
-    /** Names what is other in the kernel than {@link #apply} made it. */
+    /** Compares the kernel's state with what {@link #apply} made it, and restores it. */
     public void compare(FilterComparison comparison, Paths wanted) throws IOException {
         String where = "encrypted networks";
-        comparison.compare(
-                where,
-                host,
-                family(wanted) + " " + TABLE,
-                draft -> Programs.run(draft, rules(wanted), "nft", "-f", "-"));
-        Set<InetAddress> missing = new HashSet<>(wanted.peers());
-        missing.removeAll(host.run(() -> {
-            try (Netlink netlink = Netlink.openForTransformations()) {
-                return policies(netlink);
+        Differences differences = comparison.differences();
+        differences.reconcile(
+                "IPsec configuration",
+                () -> {
+                    comparison.compare(
+                            where,
+                            host,
+                            family(wanted) + " " + TABLE,
+                            draft -> Programs.run(draft, rules(wanted), "nft", "-f", "-"));
+                    for (String each : host.run(() -> missing(wanted))) {
+                        differences.add(where, each, Differences.RESTART_ENGINE);
+                    }
+                },
+                () -> apply(wanted, false));
+    }
+
+    private static List<String> missing(Paths wanted) throws IOException {
+        try (Netlink netlink = Netlink.openForTransformations()) {
+            Set<Policy> policies = policies(netlink);
+            Set<State> states = states(netlink);
+            InetAddress local = wanted.local();
+            List<String> missing = new ArrayList<>();
+            if (!policies.contains(Policy.bySourcePorts(wanted))) {
+                missing.add("the IPsec policy that requires encryption is missing");
             }
-        }));
-        for (InetAddress each : missing) {
-            comparison
-                    .differences()
-                    .add(where, "nothing can be sent to node " + Subnet.text(each), Differences.RESTART_ENGINE);
+            for (InetAddress peer : wanted.peers()) {
+                if (!policies.contains(new Policy(local, peer, wanted.port()))
+                        || !states.contains(state(local, peer, wanted.keys().getFirst()))
+                        || !wanted.keys().stream().allMatch(key -> states.contains(state(peer, local, key)))) {
+                    missing.add("an IPsec state or policy for node " + Subnet.text(peer) + " is missing");
+                }
+            }
+            return missing;
         }
     }
 
@@ -322,6 +373,24 @@ public final class Ipsec {
         return body;
     }
 
+    private static ByteBuffer selectedBySourcePorts(ByteBuffer body, Policy policy) {
+        selected(body, policy.from(), policy.to(), policy.port());
+        bigEndian(body, 36, SOURCE_PORT_FIRST << 16 | SOURCE_PORT_MASK);
+        // No prefixes: any source, any destination.
+        return body.put(42, (byte) 0).put(43, (byte) 0);
+    }
+
+    /** Has packets encrypted by whichever state there is for their destination; without one the kernel drops them. */
+    private static NetlinkMessage requireEncryption(Policy policy) {
+        ByteBuffer body = selectedBySourcePorts(body(168), policy);
+        unlimited(body, SELECTOR_BYTES);
+        // Its priority: behind the policies that name a state.
+        body.putInt(152, 1);
+        body.put(160, (byte) OUT);
+        return message(PUT_POLICY, body)
+                .attribute(ATTRIBUTE_TEMPLATE, template(new State(policy.from(), policy.to(), 0)));
+    }
+
     private static byte[] mark() {
         return body(8).putInt(MARK).putInt(-1).array();
     }
@@ -331,6 +400,12 @@ public final class Ipsec {
         ByteBuffer body = selected(body(168), state.from(), state.to(), port);
         unlimited(body, SELECTOR_BYTES);
         body.put(160, (byte) OUT);
+        return message(PUT_POLICY, body)
+                .attribute(ATTRIBUTE_TEMPLATE, template(state))
+                .attribute(ATTRIBUTE_MARK, mark());
+    }
+
+    private static byte[] template(State state) {
         ByteBuffer template = body(64);
         address(template, 0, state.to());
         bigEndian(template, 16, state.number());
@@ -339,9 +414,7 @@ public final class Ipsec {
         address(template, 28, state.from());
         template.putInt(44, MARK);
         template.putInt(52, -1).putInt(56, -1).putInt(60, -1);
-        return message(PUT_POLICY, body)
-                .attribute(ATTRIBUTE_TEMPLATE, bytes(template))
-                .attribute(ATTRIBUTE_MARK, mark());
+        return bytes(template);
     }
 
     static NetlinkMessage deletePolicy(InetAddress from, InetAddress to, int port) {
@@ -378,20 +451,21 @@ public final class Ipsec {
         return states;
     }
 
-    /** Returns for which hosts packets are encrypted. */
-    private static Set<InetAddress> policies(Netlink netlink) throws IOException {
-        Set<InetAddress> hosts = new HashSet<>();
+    private static Set<Policy> policies(Netlink netlink) throws IOException {
+        Set<Policy> policies = new HashSet<>();
         NetlinkMessage all = new NetlinkMessage(GET_POLICIES, Netlink.REQUEST | Netlink.DUMP);
         for (ByteBuffer each : netlink.dump(all, NEW_POLICY)) {
-            InetAddress to = address(each, 0, each.getShort(each.position() + 40));
+            int family = each.getShort(each.position() + 40);
+            int port = each.duplicate().getShort(each.position() + 32) & 0xffff;
+            Policy policy = new Policy(address(each, 16, family), address(each, 0, family), port);
             each.position(each.position() + 168);
             if (Netlink.attributes(each).stream()
-                    .anyMatch(more -> more.type() == ATTRIBUTE_MARK
-                            && more.value().getInt(more.value().position()) == MARK)) {
-                hosts.add(to);
+                    .anyMatch(more -> more.type() == ATTRIBUTE_TEMPLATE
+                            && more.value().getInt(more.value().position() + 44) == MARK)) {
+                policies.add(policy);
             }
         }
-        return hosts;
+        return policies;
     }
 
     // ---- packets

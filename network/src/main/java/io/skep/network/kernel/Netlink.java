@@ -99,7 +99,6 @@ public final class Netlink implements AutoCloseable {
     static final int NETFILTER = 12;
 
     static final int NEW_GENERATION = 10 << 8 | 15;
-    private static final int GET_GENERATION = 10 << 8 | 16;
 
     /**
      * A link.
@@ -129,19 +128,8 @@ public final class Netlink implements AutoCloseable {
         return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, TRANSFORMATIONS));
     }
 
-    /**
-     * Returns a number that is another one after every change of the packet filter, nftables as well as the iptables
-     * that are made of them.
-     */
-    static int filterGeneration() throws IOException {
-        try (Netlink netfilter =
-                new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, NETFILTER))) {
-            ByteBuffer answer = netfilter
-                    .request(new NetlinkMessage(GET_GENERATION, REQUEST).bytes(0, 0, 0, 0), NEW_GENERATION)
-                    .getFirst();
-            answer.position(answer.position() + 4);
-            return attributes(answer).getFirst().value().getInt();
-        }
+    static Netlink openForNetfilter() throws IOException {
+        return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, NETFILTER));
     }
 
     // ---- links

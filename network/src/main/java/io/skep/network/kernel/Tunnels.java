@@ -20,6 +20,7 @@ import java.util.Set;
 public final class Tunnels {
     static final int VXLAN_ID = 1;
     static final int VXLAN_LEARNING = 7;
+    private static final int VXLAN_SOURCE_PORTS = 10;
     private static final int VXLAN_PROXY = 11;
     static final int VXLAN_PORT = 15;
     static final int VXLAN_GROUP6 = 16;
@@ -50,6 +51,7 @@ public final class Tunnels {
      * @param host whose packets travel between hosts
      * @param inside where the link and the bridge are
      * @param six whether hosts reach each other by IPv6
+     * @param encrypted whether it sends from the UDP ports that {@link Ipsec} never lets out in the clear
      */
     public static void add(
             NetworkNamespace host,
@@ -59,7 +61,8 @@ public final class Tunnels {
             int identifier,
             int port,
             int mtu,
-            boolean six)
+            boolean six,
+            boolean encrypted)
             throws IOException {
         Path file = Objects.requireNonNull(inside.path());
         host.run(() -> {
@@ -82,6 +85,14 @@ public final class Tunnels {
                         .attribute(VXLAN_PORT, new byte[] {(byte) (port >> 8), (byte) port});
                 if (six) {
                     message.attribute(VXLAN_GROUP6, new byte[16]);
+                }
+                if (encrypted) {
+                    message.attribute(
+                            VXLAN_SOURCE_PORTS,
+                            ByteBuffer.allocate(4)
+                                    .putShort((short) Ipsec.SOURCE_PORT_FIRST)
+                                    .putShort((short) Ipsec.SOURCE_PORT_LAST)
+                                    .array());
                 }
                 message.end(data).end(info);
                 netlink.change(message, "make the link " + name + " to other hosts (VXLAN " + identifier + ")");

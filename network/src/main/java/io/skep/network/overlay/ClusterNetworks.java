@@ -106,6 +106,7 @@ public final class ClusterNetworks implements AutoCloseable {
     private final ScheduledThreadPoolExecutor later;
     private final Map<String, JoinedNetwork> networks = new HashMap<>();
     private final EncryptedPaths encrypted;
+    private final NetworkNamespace balancer;
 
     /** This node's containers, by id. */
     private final Map<String, Client> clients = new HashMap<>();
@@ -114,6 +115,11 @@ public final class ClusterNetworks implements AutoCloseable {
     private @Nullable Gossip gossip;
     private boolean othersAreThere;
     private boolean watchesSoon;
+
+    /** What the routing mesh was told last. */
+    private ServiceNetwork.@Nullable Ingress entrance;
+
+    private boolean entranceWaits;
 
     /** Names of the nodes that are there. */
     private Set<String> members = Set.of();
@@ -137,6 +143,7 @@ public final class ClusterNetworks implements AutoCloseable {
         this.host = host;
         this.folder = folder;
         this.mark = mark;
+        this.balancer = NetworkNamespace.at(folder.resolve(BALANCER));
         this.encrypted = new EncryptedPaths(host, folder);
         this.services = services;
         this.known = new KnownServices(services);
@@ -151,14 +158,22 @@ public final class ClusterNetworks implements AutoCloseable {
 
     // ---- the node's place in the cluster
 
-    /** Takes note of this node's place, which replaces the one before. */
+    /**
+     * Takes note of this node's place, which replaces the one before. Its addresses may change while containers run.
+     */
     public synchronized void place(ClusterPlace next) throws IOException {
         ClusterPlace before = place;
         place = next;
         Gossip current = gossip;
-        if (current != null && before != null && !before.advertised().equals(next.advertised())) {
+        if (current != null
+                && before != null
+                && !(before.advertised().equals(next.advertised())
+                        && before.listen().equals(next.listen()))) {
+            // No departure: until they hear of the new address, other nodes keep this one's containers.
             current.close();
             current = null;
+            gossip = null;
+            distrustAll();
         }
         if (current == null) {
             current = opener.open(next, new FromOthers());
@@ -171,6 +186,8 @@ public final class ClusterNetworks implements AutoCloseable {
                 }
             }
             whenSettled("tell its containers of services", this::attachAdopted);
+        } else if (before != null && !before.dataAddress().equals(next.dataAddress())) {
+            networks.values().forEach(this::tellOf);
         }
         current.keys(next.keys());
         current.seeds(next.managers());
@@ -183,8 +200,31 @@ public final class ClusterNetworks implements AutoCloseable {
             joined = null;
         }
         if (joined == null && ingress != null && own != null) {
-            joinIngress(next, ingress, own);
+            joinIngress(ingress, own);
         }
+        openEntrance();
+    }
+
+    /** A new gossip does not report what ended before it began, so all that it does not confirm has to expire. */
+    private void distrustAll() {
+        for (JoinedNetwork joined : networks.values()) {
+            joined.peers.replaceAll((_, told) -> told.unconfirmed());
+            joined.records.replaceAll((_, told) -> told.unconfirmed());
+        }
+        afterwards(ORPHANED_MILLIS_MAX, this::endUnconfirmed);
+    }
+
+    private synchronized void endUnconfirmed() {
+        for (JoinedNetwork joined : networks.values()) {
+            unconfirmed(joined.records).forEach(each -> forgetRecord(joined, each));
+            unconfirmed(joined.peers).forEach(each -> forgetPlace(joined, each));
+        }
+    }
+
+    private static <T> List<String> unconfirmed(Map<String, Told<T>> told) {
+        return told.keySet().stream()
+                .filter(each -> !Objects.requireNonNull(told.get(each)).confirmed())
+                .toList();
     }
 
     private @Nullable JoinedNetwork ingress() {
@@ -195,7 +235,7 @@ public final class ClusterNetworks implements AutoCloseable {
                 .orElse(null);
     }
 
-    private void joinIngress(ClusterPlace next, OverlayNetwork ingress, Subnet own) throws IOException {
+    private void joinIngress(OverlayNetwork ingress, Subnet own) throws IOException {
         Path file = folder.resolve(BALANCER);
         boolean there = NetworkNamespace.isAt(file) && NetworkNamespace.isAt(file(ingress)) && isConnected(file);
         Endpoint endpoint =
@@ -206,12 +246,31 @@ public final class ClusterNetworks implements AutoCloseable {
             NetworkNamespace.delete(file);
             join(ingress, endpoint, NetworkNamespace.create(file));
         }
-        ServiceNetwork.Ingress entrance = new ServiceNetwork.Ingress(
-                own, next.dataAddress(), port(next), next.outsideBridge(), NetworkNamespace.at(file));
         if (there) {
-            whenSettled("publish ports", () -> services.joinIngress(entrance));
-        } else {
-            services.joinIngress(entrance);
+            // The mesh of the earlier process works on until other nodes have told what they know.
+            entranceWaits = true;
+            whenSettled("publish ports", this::openWaitingEntrance);
+        }
+    }
+
+    private synchronized void openWaitingEntrance() throws IOException {
+        entranceWaits = false;
+        openEntrance();
+    }
+
+    /** Starts the routing mesh, or moves it to this node's current data path address. */
+    private void openEntrance() throws IOException {
+        ClusterPlace now = place;
+        JoinedNetwork joined = now == null ? null : ingress();
+        Endpoint own = joined == null ? null : joined.endpoints.get(balancerId());
+        if (now == null || own == null || entranceWaits) {
+            return;
+        }
+        ServiceNetwork.Ingress next = new ServiceNetwork.Ingress(
+                own.addresses().getFirst(), now.dataAddress(), port(now), now.outsideBridge(), balancer);
+        if (!next.equals(entrance)) {
+            services.joinIngress(next);
+            entrance = next;
         }
     }
 
@@ -225,6 +284,8 @@ public final class ClusterNetworks implements AutoCloseable {
 
     private void leaveIngress(JoinedNetwork joined) throws IOException {
         services.leaveIngress();
+        entrance = null;
+        entranceWaits = false;
         end(joined);
         NetworkNamespace.delete(folder.resolve(BALANCER));
     }
@@ -446,6 +507,8 @@ public final class ClusterNetworks implements AutoCloseable {
         }
         if (joined.links != null) {
             joined.links.unplug(endpoint.hostLink());
+            // Managers may have given its address to a container of another node already.
+            unprogrammed(joined).forEach(each -> program(joined, each));
         }
         Client client = clients.get(endpoint.container());
         if (client != null) {
@@ -523,6 +586,13 @@ public final class ClusterNetworks implements AutoCloseable {
                                 .toList()));
             }
         }
+    }
+
+    /** Completes when all that was announced so far is in this node's kernel and has been handed to gossip. */
+    public CompletableFuture<Void> announced() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        services.whenDone(() -> done.complete(null));
+        return done;
     }
 
     /**
@@ -647,11 +717,15 @@ public final class ClusterNetworks implements AutoCloseable {
                 // Managers have given its address to another one.
                 endOrphans(joined, (endpoint, _) -> !endpoint.equals(entry.key()) && joined.isAt(endpoint, record));
             }
-            joined.peers.put(entry.key(), new Told<>(entry.owner(), record));
+            Told<PeerRecord> before = joined.peers.put(entry.key(), new Told<>(entry.owner(), record));
             watchSoon();
             program(joined, record);
+            Told<EndpointRecord> served = joined.records.get(entry.key());
             if (joined.network.ingress()) {
                 known.peersChanged(joined);
+            } else if (before != null && served != null) {
+                // Its node may have left an address that no longer answers.
+                known.changed(joined, null, served.value());
             }
         }
 
@@ -911,18 +985,24 @@ public final class ClusterNetworks implements AutoCloseable {
                 }
             }
             encrypted.compare(comparison);
-            try (DirectoryStream<Path> all = Files.newDirectoryStream(folder)) {
-                for (Path each : all) {
-                    if (NetworkNamespace.isAt(each) && !files.contains(each)) {
-                        differences.add(
-                                "networks of the swarm",
-                                "a network that no container of this node is in is left over (" + each + ")",
-                                Differences.RESTART_ENGINE);
-                    }
-                }
+            if (!differences.isRepairing()) {
+                compareLeftovers(differences, files);
             }
         }
         services.compare(comparison);
+    }
+
+    private void compareLeftovers(Differences differences, Set<Path> wanted) throws IOException {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(folder)) {
+            for (Path each : all) {
+                if (NetworkNamespace.isAt(each) && !wanted.contains(each)) {
+                    differences.add(
+                            "networks of the swarm",
+                            "a network that no container of this node is in is left over (" + each + ")",
+                            Differences.RESTART_ENGINE);
+                }
+            }
+        }
     }
 
     private void compare(Differences differences, JoinedNetwork joined) throws IOException {
@@ -937,23 +1017,35 @@ public final class ClusterNetworks implements AutoCloseable {
         Map<Endpoint, NetworkNamespace> containers = new HashMap<>();
         for (Endpoint endpoint : joined.endpoints.values()) {
             Client client = clients.get(endpoint.container());
-            if (client != null) {
+            // Until the client lists the network, its veth pair is still being created.
+            if (client != null
+                    && (joined.network.ingress()
+                            ? client.ingress != null
+                            : client.networks.contains(joined.network.id()))) {
                 containers.put(endpoint, client.namespace);
             }
         }
         links.compare(differences, containers);
-        Set<InetAddress> known = links.known();
-        for (Told<PeerRecord> peer : joined.peers.values()) {
-            for (InetAddress address : addresses(peer.value())) {
-                if (!known.contains(address) && isElsewhere(joined, address, peer.value())) {
-                    differences.add(
-                            "network " + joined.network.name(),
-                            Subnet.text(address) + " at node " + peer.value().getTunnelEndpointIp()
-                                    + " is out of reach: the kernel did not take it",
-                            Differences.RESTART_ENGINE);
-                }
-            }
-        }
+        String where = "network " + joined.network.name();
+        differences.reconcile(
+                "peers of " + where,
+                () -> unprogrammed(joined)
+                        .forEach(each -> differences.add(
+                                where,
+                                Subnet.text(addresses(each).getFirst()) + " at node " + each.getTunnelEndpointIp()
+                                        + " is out of reach: the kernel did not take it",
+                                Differences.RESTART_ENGINE)),
+                () -> unprogrammed(joined).forEach(each -> program(joined, each)));
+    }
+
+    /** Returns the containers of other nodes that the kernel does not know. */
+    private List<PeerRecord> unprogrammed(JoinedNetwork joined) {
+        Set<InetAddress> known = joined.links == null ? Set.of() : joined.links.known();
+        return joined.peers.values().stream()
+                .map(Told::value)
+                .filter(peer -> addresses(peer).stream()
+                        .anyMatch(address -> !known.contains(address) && isElsewhere(joined, address, peer)))
+                .toList();
     }
 
     private static void compare(Differences differences, JoinedNetwork joined, List<GivenAddress> given) {

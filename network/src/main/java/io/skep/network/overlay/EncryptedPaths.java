@@ -29,7 +29,11 @@ final class EncryptedPaths {
     /** Is there while the kernel may have been told something, by this process or one before. */
     private final Path used;
 
+    /** What the kernel has, and nothing else. */
     private Ipsec.@Nullable Paths told;
+
+    /** What the kernel has at least. */
+    private Ipsec.@Nullable Paths applied;
 
     EncryptedPaths(NetworkNamespace host, Path folder) {
         this.host = host;
@@ -73,6 +77,7 @@ final class EncryptedPaths {
         }
         told = null;
         ipsec.apply(wanted, only);
+        applied = wanted;
         told = only ? wanted : null;
         if (encrypted.isEmpty()) {
             Files.delete(used);
@@ -100,8 +105,8 @@ final class EncryptedPaths {
 
     /** Names what is other in the kernel than it was told. */
     void compare(FilterComparison comparison) throws IOException {
-        if (told != null && !told.networks().isEmpty()) {
-            ipsec.compare(comparison, told);
+        if (applied != null && !applied.networks().isEmpty()) {
+            ipsec.compare(comparison, applied);
         }
     }
 }

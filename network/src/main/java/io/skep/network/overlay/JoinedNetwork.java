@@ -21,14 +21,19 @@ final class JoinedNetwork {
      * @param owner name of the node
      * @param orphaned whether the node's daemon is gone, but not its host: the container runs on, and connections with
      *     it stand
+     * @param confirmed whether this node's current gossip reported it, rather than the one before an address change
      */
-    record Told<T>(String owner, T value, boolean orphaned) {
+    record Told<T>(String owner, T value, boolean orphaned, boolean confirmed) {
         Told(String owner, T value) {
-            this(owner, value, false);
+            this(owner, value, false, true);
         }
 
         Told<T> orphan() {
-            return new Told<>(owner, value, true);
+            return new Told<>(owner, value, true, confirmed);
+        }
+
+        Told<T> unconfirmed() {
+            return new Told<>(owner, value, orphaned, false);
         }
     }
 

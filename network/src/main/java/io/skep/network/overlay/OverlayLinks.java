@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -28,25 +29,38 @@ import java.util.stream.Collectors;
  * <p>Threads: any; changes come one after the other.
  */
 final class OverlayLinks implements AutoCloseable {
+    /** The alias of a tunnel with the source ports of encrypted networks, which cannot be set later. */
+    private static final String ENCRYPTED = "encrypted";
+
+    private final NetworkNamespace host;
     private final NetworkNamespace inside;
     private final Path file;
     private final OverlayNetwork network;
     private final Bridges bridges;
     private final Netlink netlink;
+    private final int port;
     private final int mtu;
-    private final List<Integer> tunnels = new ArrayList<>();
+    private final boolean six;
+
+    /** Link indexes, by segment. */
+    private final int[] tunnels;
 
     /** Where the addresses of other hosts are, as the kernel was told. */
     private final Map<InetAddress, Tunnels.Peer> peers = new HashMap<>();
 
     private OverlayLinks(
-            NetworkNamespace inside, Path file, OverlayNetwork network, Bridges bridges, Netlink netlink, int mtu) {
-        this.inside = inside;
+            NetworkNamespace host, Path file, String mark, OverlayNetwork network, int port, int mtu, boolean six)
+            throws IOException {
+        this.host = host;
+        this.inside = NetworkNamespace.at(file);
         this.file = file;
         this.network = network;
-        this.bridges = bridges;
-        this.netlink = netlink;
+        this.bridges = new Bridges(inside, mark);
+        this.netlink = inside.run(Netlink::open);
+        this.port = port;
         this.mtu = mtu;
+        this.six = six;
+        this.tunnels = new int[network.segments().size()];
     }
 
     /**
@@ -62,40 +76,70 @@ final class OverlayLinks implements AutoCloseable {
             NetworkNamespace host, Path file, String mark, OverlayNetwork network, int port, int mtu, boolean six)
             throws IOException {
         boolean there = NetworkNamespace.isAt(file);
-        NetworkNamespace inside = there ? NetworkNamespace.at(file) : NetworkNamespace.create(file);
+        if (!there) {
+            NetworkNamespace.create(file);
+        }
+        OverlayLinks links = null;
         boolean done = false;
         try {
-            Bridges bridges = new Bridges(inside, mark);
-            Netlink netlink = inside.run(Netlink::open);
-            OverlayLinks links = new OverlayLinks(inside, file, network, bridges, netlink, mtu);
-            bridges.forward(true);
-            for (int i = 0; i < network.segments().size(); i++) {
-                OverlayNetwork.Segment segment = network.segments().get(i);
-                bridges.make("br" + i, segment.gateways(), mtu, true);
-                if (netlink.link("vxlan" + i).isEmpty()) {
-                    Tunnels.add(
-                            host,
-                            inside,
-                            "vxlan" + i,
-                            netlink.require("br" + i).index(),
-                            segment.identifier(),
-                            port,
-                            mtu,
-                            six);
-                }
-                int tunnel = netlink.require("vxlan" + i).index();
-                links.tunnels.add(tunnel);
-                for (Tunnels.Peer peer : Tunnels.peers(netlink, tunnel)) {
-                    links.peers.put(peer.address(), peer);
-                }
-            }
+            links = new OverlayLinks(host, file, mark, network, port, mtu, six);
+            links.make();
             done = true;
             return links;
         } finally {
+            if (!done && links != null) {
+                links.close();
+            }
             if (!done && !there) {
                 delete(file);
             }
         }
+    }
+
+    private synchronized void make() throws IOException {
+        host.run(() -> {
+            try (Netlink ofHost = Netlink.open()) {
+                ofHost.monitorNamespace(file);
+            }
+            return true;
+        });
+        bridges.forward(true);
+        for (int i = 0; i < tunnels.length; i++) {
+            bridges.make("br" + i, network.segments().get(i).gateways(), mtu, true);
+            Optional<Netlink.Link> tunnel = netlink.link("vxlan" + i);
+            if (tunnel.isPresent()) {
+                tunnels[i] = tunnel.get().index();
+                for (Tunnels.Peer peer : Tunnels.peers(netlink, tunnels[i])) {
+                    peers.put(peer.address(), peer);
+                }
+            }
+            if (tunnel.isEmpty()
+                    || (network.encrypted() && !tunnel.get().alias().equals(ENCRYPTED))) {
+                replaceTunnel(i);
+            }
+        }
+    }
+
+    /** Creates the tunnel of a segment, in place of any that is there, and tells it all peers. */
+    private synchronized void replaceTunnel(int segment) throws IOException {
+        String name = "vxlan" + segment;
+        int bridge = netlink.require("br" + segment).index();
+        int identifier = network.segments().get(segment).identifier();
+        netlink.delete(name);
+        Tunnels.add(host, inside, name, bridge, identifier, port, mtu, six, network.encrypted());
+        tunnels[segment] = netlink.require(name).index();
+        if (network.encrypted()) {
+            netlink.alias(tunnels[segment], ENCRYPTED);
+        }
+        for (Tunnels.Peer peer : peers(segment)) {
+            Tunnels.put(netlink, tunnels[segment], peer);
+        }
+    }
+
+    private Set<Tunnels.Peer> peers(int segment) {
+        return peers.values().stream()
+                .filter(each -> network.segments().get(segment).contains(each.address()))
+                .collect(Collectors.toSet());
     }
 
     OverlayNetwork network() {
@@ -150,31 +194,55 @@ final class OverlayLinks implements AutoCloseable {
         return ways;
     }
 
-    /** Names what is other in the kernel than it should be with these containers in the network. */
+    /** Compares the kernel's state with the one for these containers, and restores the part outside of them. */
     void compare(Differences differences, Map<Endpoint, NetworkNamespace> containers) throws IOException {
         String where = "network " + network.name();
         if (!NetworkNamespace.isAt(file)) {
             differences.add(where, "it is missing on this node (" + file + ")", Differences.RESTART_ENGINE);
             return;
         }
-        Inventory there = Inventory.of(inside);
+        for (int i = 0; i < tunnels.length; i++) {
+            int segment = i;
+            bridges.reconcile(
+                    differences, where, "br" + i, network.segments().get(i).gateways(), mtu);
+            differences.reconcile(
+                    "link vxlan" + i + " of " + where,
+                    () -> compareTunnel(differences, where, segment),
+                    () -> replaceTunnel(segment));
+        }
+        for (Map.Entry<Endpoint, NetworkNamespace> container : containers.entrySet()) {
+            Endpoint at = container.getKey();
+            bridges.reconcile(
+                    differences,
+                    differences.container(at.container()) + " in " + where,
+                    cable(at),
+                    () -> plug(container.getValue(), at.hostLink(), at.link(), at.hardware(), at.addresses()));
+        }
+        if (!differences.isRepairing()) {
+            compareRest(differences, where, containers);
+        }
+    }
+
+    private synchronized void compareTunnel(Differences differences, String where, int segment) throws IOException {
+        Inventory there = differences.inventory(inside);
+        if (there.comparePort(differences, where, "vxlan" + segment, "br" + segment, Differences.RESTART_ENGINE)) {
+            Tunnels.compare(differences, where, netlink, tunnels[segment], peers(segment));
+        }
+    }
+
+    private Bridges.Cable cable(Endpoint endpoint) throws IOException {
+        int own = segment(endpoint.addresses().getFirst().address());
+        return cable(own, endpoint.hostLink(), endpoint.link(), endpoint.hardware(), endpoint.addresses());
+    }
+
+    /** Reports what is never repaired: the inside of containers, and links of others. */
+    private void compareRest(Differences differences, String where, Map<Endpoint, NetworkNamespace> containers)
+            throws IOException {
+        Inventory there = differences.inventory(inside);
         Set<String> links = new HashSet<>(Set.of("lo"));
-        for (int i = 0; i < network.segments().size(); i++) {
+        for (int i = 0; i < tunnels.length; i++) {
             links.add("br" + i);
             links.add("vxlan" + i);
-            there.compareLink(
-                    differences, where, "br" + i, network.segments().get(i).gateways(), Differences.RESTART_ENGINE);
-            if (there.compareLink(differences, where, "vxlan" + i, List.of(), Differences.RESTART_ENGINE)) {
-                Set<Tunnels.Peer> wanted = new HashSet<>();
-                synchronized (this) {
-                    for (Tunnels.Peer peer : peers.values()) {
-                        if (segment(peer.address()) == i) {
-                            wanted.add(peer);
-                        }
-                    }
-                    Tunnels.compare(differences, where, netlink, tunnels.get(i), wanted);
-                }
-            }
         }
         for (Map.Entry<Endpoint, NetworkNamespace> container : containers.entrySet()) {
             Endpoint endpoint = container.getKey();
@@ -182,10 +250,7 @@ final class OverlayLinks implements AutoCloseable {
             links.add(endpoint.hostLink());
             String who = differences.container(endpoint.container()) + " in " + where;
             Inventory inContainer = Inventory.of(container.getValue());
-            Bridges.Cable cable =
-                    cable(own, endpoint.hostLink(), endpoint.link(), endpoint.hardware(), endpoint.addresses());
-            there.comparePort(differences, who, cable.hostLink(), cable.bridge(), Differences.RESTART_CONTAINER);
-            inContainer.compareContainerEnd(differences, who, cable);
+            inContainer.compareContainerEnd(differences, who, cable(endpoint));
             for (Way way : ways(own, endpoint.addresses())) {
                 if (!inContainer.routes(way.destination(), way.gateway())) {
                     differences.add(
@@ -240,7 +305,11 @@ final class OverlayLinks implements AutoCloseable {
         if (before != null && !before.hardware().equals(peer.hardware())) {
             forget(peer.address());
         }
-        Tunnels.put(netlink, tunnels.get(segment(peer.address())), peer);
+        Tunnels.put(netlink, tunnels[segment(peer.address())], peer);
+        // The kernel has one host for a MAC address.
+        peers.replaceAll((address, other) -> other.hardware().equals(peer.hardware())
+                ? new Tunnels.Peer(address, peer.hardware(), peer.end())
+                : other);
         peers.put(peer.address(), peer);
     }
 
@@ -251,7 +320,7 @@ final class OverlayLinks implements AutoCloseable {
             // A container has one link for all its addresses.
             boolean last =
                     peers.values().stream().noneMatch(each -> each.hardware().equals(peer.hardware()));
-            Tunnels.remove(netlink, tunnels.get(segment(address)), peer, last);
+            Tunnels.remove(netlink, tunnels[segment(address)], peer, last);
         }
     }
 

@@ -8,6 +8,7 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,6 +40,15 @@ final class FirewallTest {
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         });
+    }
+
+    private List<Differences.Repair> reconcile(Firewall firewall) throws IOException {
+        Differences differences = Differences.repairing(Map.of(), true, _ -> true);
+        try (FilterComparison comparison = new FilterComparison(folder.resolve("drafts"), differences)) {
+            firewall.compare(comparison);
+        }
+        assertThat(differences.repairs()).allMatch(each -> each.failure() == null);
+        return differences.repairs();
     }
 
     private static Firewall.Rules rules() {
@@ -105,20 +115,18 @@ final class FirewallTest {
     void bridgesPassAFirewallThatBeginsLaterOrStartsAnew() throws IOException {
         Firewall firewall = new Firewall(host, "skep_test", FirewallTest::rules);
         firewall.apply();
-        firewall.keepThrough();
+        reconcile(firewall);
         assertThat(run("iptables", "-S")).doesNotContain("SKEP");
         run("iptables", "-P", "FORWARD", "DROP");
-        firewall.keepThrough();
+        reconcile(firewall);
         String passing = run("iptables", "-S");
         assertThat(passing).contains("-A FORWARD -j SKEP-TEST\n", "-A SKEP-TEST -i skep0 -j ACCEPT");
         run("iptables", "-F", "FORWARD");
-        firewall.keepThrough();
+        reconcile(firewall);
         assertThat(run("iptables", "-S")).isEqualTo(passing);
-        int generation = host.run(Netlink::filterGeneration);
-        firewall.keepThrough();
-        assertThat(host.run(Netlink::filterGeneration)).isEqualTo(generation);
+        assertThat(reconcile(firewall)).isEmpty();
         run("iptables", "-P", "FORWARD", "ACCEPT");
-        firewall.keepThrough();
+        reconcile(firewall);
         assertThat(run("iptables", "-S")).doesNotContain("SKEP");
         firewall.remove();
     }
@@ -127,9 +135,9 @@ final class FirewallTest {
     void bridgesPassTheOlderIptablesWheneverTheyBegin() throws IOException {
         Firewall firewall = new Firewall(host, "skep_test", FirewallTest::rules);
         firewall.apply();
-        firewall.keepThrough();
+        reconcile(firewall);
         run("iptables-legacy", "-P", "FORWARD", "DROP");
-        firewall.keepThrough();
+        reconcile(firewall);
         assertThat(run("iptables-legacy", "-S"))
                 .contains("-A FORWARD -j SKEP-TEST\n", "-A SKEP-TEST -i skep0 -j ACCEPT");
         firewall.remove();
@@ -162,10 +170,10 @@ final class FirewallTest {
         assertThat(firewall.warning()).isEmpty();
 
         run("nft", "flush", "chain", "inet", "theirs", "forward");
-        firewall.keepThrough();
+        reconcile(firewall);
         assertThat(run("nft", "list", "chain", "inet", "theirs", "forward")).contains("iifname \"skep0\" accept");
         run("nft", "add", "rule", "inet", "theirs", "forward", "ct", "state", "established", "accept");
-        firewall.keepThrough();
+        reconcile(firewall);
         assertThat(run("nft", "list", "table", "inet", "theirs")).isEqualTo(passing);
         firewall.remove();
         assertThat(run("nft", "list", "table", "inet", "theirs")).isEqualTo(before);
@@ -192,7 +200,7 @@ final class FirewallTest {
             while (run("nft", "list", "chains").contains("policy drop")) {
                 Thread.onSpinWait();
             }
-            firewall.keepThrough();
+            reconcile(firewall);
             assertThat(firewall.warning()).isEmpty();
             firewall.remove();
         } finally {

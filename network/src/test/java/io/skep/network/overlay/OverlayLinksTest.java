@@ -2,6 +2,10 @@ package io.skep.network.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.network.TestHosts;
+import io.skep.network.kernel.Differences;
+import io.skep.network.kernel.FilterComparison;
+import io.skep.network.kernel.Ipsec;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.Tunnels;
@@ -10,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -125,6 +130,48 @@ final class OverlayLinksTest {
             assertThat(here.known()).doesNotContain(Subnet.address("10.0.1.4"));
             run(a, "ip", "neigh", "flush", "all");
             assertThat(reaches(a, "10.0.1.4")).isFalse();
+        }
+    }
+
+    /** Returns how many UDP packets a host has got for a port that nothing listens on. */
+    private static String unexpectedPackets(NetworkNamespace host) throws IOException {
+        return TestHosts.sh(host, "awk '/^Udp: [0-9]/ {print $3}' /proc/net/snmp");
+    }
+
+    @Test
+    void anEncryptedNetworkSendsNothingInTheClearWithoutNftablesOrWithoutPolicies() throws Exception {
+        // A tunnel that an earlier release left has the source ports of plain networks.
+        NetworkNamespace a;
+        try (OverlayLinks plain = open(one, "here")) {
+            a = container(plain, "a", "10.0.1.2/24");
+            plain.put(peer("10.0.1.4", "c", "192.0.2.2"));
+        }
+        assertThat(TestHosts.pings(a, "10.0.1.4")).isFalse();
+        String before = unexpectedPackets(other);
+        assertThat(before.strip()).isNotEqualTo("0");
+
+        Ipsec ipsec = new Ipsec(one);
+        Ipsec.Paths paths = new Ipsec.Paths(Subnet.address("192.0.2.1"), 4789, List.of(), Set.of(), Set.of(4097, 4098));
+        ipsec.apply(paths, true);
+        OverlayNetwork secret = new OverlayNetwork("n1", "web", NETWORK.segments(), 0, false, false, true);
+        try (OverlayLinks here =
+                OverlayLinks.open(one, folder.resolve("here"), "skep test", secret, 4789, 1424, false)) {
+            assertThat(here.known()).containsExactly(Subnet.address("10.0.1.4"));
+            for (String damage : List.of("nft flush ruleset", "ip xfrm policy flush")) {
+                TestHosts.sh(one, damage);
+                assertThat(TestHosts.pings(a, "10.0.1.4")).isFalse();
+                assertThat(unexpectedPackets(other)).as(damage).isEqualTo(before);
+                Differences differences = Differences.repairing(Map.of(), true, _ -> true);
+                try (FilterComparison comparison = new FilterComparison(folder.resolve("drafts"), differences)) {
+                    ipsec.compare(comparison, paths);
+                }
+                assertThat(differences.repairs()).singleElement().returns(null, Differences.Repair::failure);
+            }
+            // Without both, it would.
+            ipsec.apply(new Ipsec.Paths(paths.local(), 4789, List.of(), Set.of(), Set.of()), true);
+            assertThat(TestHosts.sh(one, "ip xfrm policy; nft list ruleset")).isBlank();
+            assertThat(TestHosts.pings(a, "10.0.1.4")).isFalse();
+            assertThat(unexpectedPackets(other)).isNotEqualTo(before);
         }
     }
 

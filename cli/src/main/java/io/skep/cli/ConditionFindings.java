@@ -21,15 +21,24 @@ final class ConditionFindings {
     private ConditionFindings() {}
 
     /**
-     * Queries the first socket that a Skep daemon listens on. Returns nothing if there is none.
+     * Returns the Unix sockets on this host that a Skep daemon may listen on.
      *
-     * @param dockerHost the value of {@code DOCKER_HOST}, used if it is a Unix socket
+     * @param dockerHost the value of {@code DOCKER_HOST}
      */
-    static List<Finding> of(List<Host> configured, @Nullable String dockerHost) {
+    static List<String> sockets(List<Host> configured, @Nullable String dockerHost) {
         List<String> hosts = new ArrayList<>();
         hosts.add(String.valueOf(dockerHost));
         configured.forEach(host -> hosts.add(host.toString()));
         hosts.addAll(List.of(UNIX + "/run/skep.sock", UNIX + "/run/docker.sock"));
+        return hosts.stream()
+                .filter(host -> host.startsWith(UNIX) && Files.exists(Path.of(host.substring(UNIX.length()))))
+                .distinct()
+                .toList();
+    }
+
+    /** Queries the first of the sockets that a Skep daemon listens on. Returns nothing if there is none. */
+    static List<Finding> of(List<Host> configured, @Nullable String dockerHost) {
+        List<String> hosts = sockets(configured, dockerHost);
         return CompletableFuture.supplyAsync(() -> query(hosts), Thread::startVirtualThread)
                 .completeOnTimeout(
                         List.of(Finding.warn(
@@ -43,12 +52,10 @@ final class ConditionFindings {
 
     private static List<Finding> query(List<String> hosts) {
         for (String host : hosts) {
-            if (host.startsWith(UNIX) && Files.exists(Path.of(host.substring(UNIX.length())))) {
-                try {
-                    return findings(new EngineApi(host).get("/skep/conditions"));
-                } catch (IOException _) {
-                    // A stale socket, a Docker Engine, or a socket that this user may not open.
-                }
+            try {
+                return findings(new EngineApi(host).get("/skep/conditions"));
+            } catch (IOException _) {
+                // A stale socket, a Docker Engine, or a socket that this user may not open.
             }
         }
         return List.of();

@@ -37,10 +37,15 @@ public interface Gossip extends AutoCloseable {
         public boolean skep() {
             return meta.startsWith("skep/");
         }
+
+        /** Whether the node answers probes on the tunnel of the routing mesh, which version 1 does not. */
+        public boolean answersMeshProbes() {
+            return skep() && !meta.equals("skep/1");
+        }
     }
 
     /** What Skep's nodes say of themselves. */
-    String META = "skep/1";
+    String META = "skep/2";
 
     /**
      * A key of the cluster, as managers hand it out.

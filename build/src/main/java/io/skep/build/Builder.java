@@ -152,7 +152,7 @@ public final class Builder {
         if (!plan.paths(null).isEmpty()) {
             threads.beside(this::fetchContext);
         }
-        Tree files = threads.finish(plan.result()).tree();
+        Tree files = threads.finish(() -> runInOrder(plan), plan.result()).tree();
         // In an order that is the same each time.
         return new Built(
                 document(plan, files),
@@ -160,6 +160,21 @@ public final class Builder {
                 steps.stream()
                         .sorted(Comparator.comparing(SharedSteps.Made::key))
                         .toList());
+    }
+
+    /** Runs one instruction after the other, if the client shows the build as one text. */
+    private void runInOrder(Plan plan) throws InterruptedException {
+        if (progress.isSideBySide()) {
+            return;
+        }
+        int number = 0;
+        for (Plan.Instruction instruction : plan.instructions()) {
+            progress.instruction(++number, plan.instructions().size(), instruction.text());
+            Step files = instruction.files();
+            if (files != null) {
+                var _ = make(files);
+            }
+        }
     }
 
     /** The context travels while the steps before the first COPY are done. */

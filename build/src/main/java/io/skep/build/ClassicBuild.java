@@ -135,7 +135,7 @@ public final class ClassicBuild {
                                 request.plan().date(),
                                 steps,
                                 false),
-                        new Told(plan),
+                        new Told(),
                         InstantSource.system())
                 .build(plan);
     }
@@ -165,14 +165,10 @@ public final class ClassicBuild {
 
     /** Writes the lines that people know from this kind of build. */
     private final class Told implements Progress {
-        private final int count;
-        private int number;
+        /** The Docker daemon colours standard error, and clients tell the streams apart by that. */
+        private static final String RED = "\u001b[91m";
 
-        Told(Plan plan) {
-            count = (int) plan.steps().stream()
-                    .filter(step -> !(step instanceof Step.Scratch))
-                    .count();
-        }
+        private static final String RESET = "\u001b[0m";
 
         /** What is told is one text for all steps. */
         @Override
@@ -181,18 +177,23 @@ public final class ClassicBuild {
         }
 
         @Override
-        public void started(Step step) {
-            number++;
+        public void instruction(int number, int count, String text) {
             if (!request.quiet()) {
-                say("Step " + number + "/" + count + " : " + step.label().text());
+                say("Step " + number + "/" + count + " : " + text);
                 say("\n");
             }
         }
 
         @Override
+        public void started(Step step) {
+            // Its instruction was listed.
+        }
+
+        @Override
         public void output(Step step, boolean error, byte[] bytes, int length) {
             if (!request.quiet()) {
-                say(new String(bytes, 0, length, StandardCharsets.UTF_8));
+                String text = new String(bytes, 0, length, StandardCharsets.UTF_8);
+                say(error ? RED + text + RESET : text);
             }
         }
 

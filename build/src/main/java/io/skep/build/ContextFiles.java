@@ -3,38 +3,64 @@ package io.skep.build;
 import io.skep.build.dockerfile.Dockerfile;
 import io.skep.build.dockerfile.IgnoreFile;
 import io.skep.build.dockerfile.PathPatterns;
+import io.skep.build.dockerfile.SourceText;
 import io.skep.common.EngineException;
 import io.skep.engine.file.Root;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Reads the Dockerfile and its like from a folder that a client sent, whose links lead nowhere else. */
 public final class ContextFiles {
+    private static final String IGNORE_FILE = ".dockerignore";
+
     private ContextFiles() {}
 
     /**
-     * Removes the Dockerfile and the .dockerignore if that names them: clients of the classic door send both anyhow.
+     * Removes the ignored files that a classic client sent: it always sends the Dockerfile and the .dockerignore, and
+     * it excludes nothing if the .dockerignore is not UTF-8.
      */
     static void removeIgnored(Path folder, String dockerfile) throws IOException {
+        byte[] bytes = bytes(folder, IGNORE_FILE).orElse(new byte[0]);
         PathPatterns ignored;
         try {
-            ignored = new PathPatterns(
-                    text(folder, ".dockerignore").map(IgnoreFile::patterns).orElse(List.of()));
+            ignored = new PathPatterns(IgnoreFile.patterns(SourceText.decode(IGNORE_FILE, bytes)));
         } catch (IllegalArgumentException e) {
             throw EngineException.invalid(".dockerignore is not understood: " + e.getMessage());
         }
-        for (String name : List.of(Root.clean(dockerfile), ".dockerignore")) {
+        if (!SourceText.charset(bytes).equals(StandardCharsets.UTF_8)) {
+            removeAll(folder, ignored);
+            return;
+        }
+        for (String name : List.of(Root.clean(dockerfile), IGNORE_FILE)) {
             if (ignored.match(name)) {
                 try (Root root = Root.of(folder);
                         Root.Place place = root.place(name, false)) {
                     Files.deleteIfExists(place.path());
+                }
+            }
+        }
+    }
+
+    private static void removeAll(Path folder, PathPatterns ignored) throws IOException {
+        List<Path> paths;
+        try (Stream<Path> tree = Files.walk(folder)) {
+            paths = tree.skip(1).toList();
+        }
+        for (Path path : paths.reversed()) {
+            if (ignored.match(folder.relativize(path).toString())) {
+                try {
+                    Files.delete(path);
+                } catch (DirectoryNotEmptyException e) {
+                    // An exception pattern keeps something in it.
                 }
             }
         }
@@ -46,6 +72,10 @@ public final class ContextFiles {
      * @throws EngineException when it is larger than a Dockerfile can be
      */
     public static Optional<String> text(Path folder, String name) throws IOException {
+        return bytes(folder, name).map(bytes -> SourceText.decode(name, bytes));
+    }
+
+    private static Optional<byte[]> bytes(Path folder, String name) throws IOException {
         try (Root root = Root.of(folder)) {
             int fd = root.open(Root.clean(name), LinuxFiles.O_PATH);
             try {
@@ -54,7 +84,7 @@ public final class ContextFiles {
                     throw EngineException.invalid(
                             "the Dockerfile (" + name + ") is no file of up to " + Dockerfile.BYTES_MAX + " bytes");
                 }
-                return Optional.of(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+                return Optional.of(Files.readAllBytes(file));
             } finally {
                 LinuxFiles.close(fd);
             }

@@ -22,9 +22,17 @@ import org.jspecify.annotations.Nullable;
  * @param document its configuration as a tree, without the parts that are known when it is made
  * @param history what happened since the base
  * @param unusedArguments names of arguments that no ARG asked for
+ * @param instructions those of all stages that are built, in the order of the Dockerfile
  */
 public record Plan(
-        Step result, Map<String, @Nullable Object> document, List<Happening> history, List<String> unusedArguments) {
+        Step result, Map<String, @Nullable Object> document, List<Happening> history, List<String> unusedArguments, List<Instruction> instructions) {
+    /**
+     * An instruction as the classic builder lists it.
+     *
+     * @param files of its stage after it; null outside a stage
+     */
+    public record Instruction(String text, @Nullable Step files) {}
+
     /**
      * An entry of the history.
      *

@@ -17,7 +17,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,7 +110,21 @@ public final class Planner {
                 .filter(name -> !name.equals("SOURCE_DATE_EPOCH"))
                 .sorted()
                 .toList();
-        return new Plan(made.files(), made.image().document(), List.copyOf(made.history()), unused);
+        return new Plan(made.files(), made.image().document(), List.copyOf(made.history()), unused, instructions());
+    }
+
+    private List<Plan.Instruction> instructions() {
+        List<Plan.Instruction> all = new ArrayList<>();
+        for (Command.Arg arg : file.globals()) {
+            String pairs = arg.pairs().stream()
+                    .map(pair -> pair.value() == null ? pair.name() : pair.name() + "=" + pair.value())
+                    .collect(Collectors.joining(" "));
+            all.add(new Plan.Instruction(Remote.withoutLogins("ARG " + pairs), null));
+        }
+        new TreeMap<>(planned).values().forEach(stage -> all.addAll(stage.instructions()));
+        new TreeMap<>(request.labels())
+                .forEach((name, value) -> all.add(new Plan.Instruction("LABEL " + name + "=" + value, null)));
+        return List.copyOf(all);
     }
 
     private Stage target() {

@@ -9,6 +9,9 @@ public interface Progress {
         return true;
     }
 
+    /** An instruction begins. Called only if steps do not run side by side. */
+    default void instruction(int number, int count, String text) {}
+
     /** A step begins. */
     void started(Step step) throws InterruptedException;
 

@@ -39,6 +39,8 @@ final class StagePlan {
     /** What ARG has set, for the history; null for what was given no value. */
     private final Map<String, @Nullable String> arguments;
 
+    private final List<Plan.Instruction> instructions = new ArrayList<>();
+
     private Step files;
     private int stepNumber;
     private boolean ownCommand;
@@ -192,9 +194,19 @@ final class StagePlan {
     }
 
     void follow() throws InterruptedException {
-        for (Stage.Entry entry : entries) {
-            follow(entry);
+        int triggers = entries.size() - stage.entries().size();
+        for (Stage.Entry trigger : entries.subList(0, triggers)) {
+            follow(trigger);
         }
+        instructions.add(new Plan.Instruction(stage.text(), files));
+        for (Stage.Entry entry : stage.entries()) {
+            follow(entry);
+            instructions.add(new Plan.Instruction(Remote.withoutLogins(entry.text()), files));
+        }
+    }
+
+    List<Plan.Instruction> instructions() {
+        return instructions;
     }
 
     private void follow(Stage.Entry entry) throws InterruptedException {

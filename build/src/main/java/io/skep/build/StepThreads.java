@@ -48,11 +48,16 @@ final class StepThreads<T> {
         workers.execute(action);
     }
 
-    /** Does a step and all that it needs. */
-    T finish(Step last) throws InterruptedException {
+    /**
+     * Does a step and all that it needs.
+     *
+     * @param first runs before, and may request steps in an order of its own
+     */
+    T finish(Action first, Step last) throws InterruptedException {
         try (workers;
                 threads) {
             try {
+                first.run();
                 var _ = begin(last).thenAccept(outcome::complete);
                 return await(outcome);
             } finally {
@@ -99,7 +104,7 @@ final class StepThreads<T> {
     }
 
     @FunctionalInterface
-    private interface Action {
+    interface Action {
         void run() throws InterruptedException;
     }
 

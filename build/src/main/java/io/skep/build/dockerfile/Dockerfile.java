@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A Dockerfile that was understood.
@@ -35,6 +36,7 @@ public record Dockerfile(
         List<Stage> stages = new ArrayList<>();
         List<Stage.Entry> entries = new ArrayList<>();
         for (Instruction instruction : content.instructions()) {
+            requireDecoded(instruction);
             if (instruction.keyword().equals("FROM")) {
                 entries = new ArrayList<>();
                 stages.add(stage(instruction, stages.size(), entries));
@@ -53,6 +55,15 @@ public record Dockerfile(
             throw new DockerfileException("dockerfile contains no stages to build", Lines.NONE);
         }
         return new Dockerfile(text, content.directives(), content.escape(), List.copyOf(globals), List.copyOf(stages));
+    }
+
+    private static void requireDecoded(Instruction instruction) {
+        Stream.concat(Stream.of(instruction.text()), instruction.heredocs().stream().map(Heredoc::content))
+                .flatMap(text -> SourceText.encodingError(text).stream())
+                .findFirst()
+                .ifPresent(error -> {
+                    throw DockerfileException.at(instruction, error);
+                });
     }
 
     /** Reads an instruction that an image left for those who build on it. */

@@ -2,18 +2,27 @@ package io.skep.build.dockerfile;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Reads a .dockerignore: patterns in their order, with {@code !} before those that are exceptions. */
 public final class IgnoreFile {
     private IgnoreFile() {}
 
+    /** @throws DockerfileException when a pattern is in an unknown encoding, so that it would silently match nothing */
     public static List<String> patterns(String text) {
         List<String> patterns = new ArrayList<>();
         String clean = text.startsWith("\uFEFF") ? text.substring(1) : text;
+        int number = 0;
         for (String line : clean.split("\n", -1)) {
+            number++;
             String pattern = line.strip();
             if (line.startsWith("#") || pattern.isEmpty()) {
                 continue;
+            }
+            Optional<String> error = SourceText.encodingError(pattern);
+            if (error.isPresent()) {
+                throw new DockerfileException(
+                        "failed to read .dockerignore: line " + number + ": " + error.get(), Lines.NONE);
             }
             boolean exception = pattern.startsWith("!");
             String path = clean(exception ? pattern.substring(1).strip() : pattern);

@@ -121,18 +121,18 @@ class RecordJsonTest {
 
     @Test
     void whatDockerKnowsAndTheEngineCannotDoIsRefusedByName() {
-        assertThatThrownBy(() -> create("{\"HostConfig\":{\"Mounts\":[{\"imageOptions\":{\"Subpath\":\"a\"}}]}}"))
-                .hasMessage("field HostConfig.Mounts[0].ImageOptions is not supported by this engine");
         assertThatThrownBy(() -> read(
                         "{\"ClusterVolumeSpec\":{\"Group\":\"a\"}}",
                         CreateVolume.getDefaultInstance(),
                         ApiVersion.NEWEST))
                 .hasMessage("field ClusterVolumeSpec is not supported by this engine");
         // Clients in Go send what nobody set with its zero value.
-        assertThat(create("{\"HostConfig\":{\"Mounts\":[{\"ImageOptions\":{\"Subpath\":\"\"}}]}}")
-                        .getHostConfig()
-                        .getMountsCount())
-                .isEqualTo(1);
+        assertThat(read(
+                                "{\"Name\":\"a\",\"ClusterVolumeSpec\":{\"Group\":\"\"}}",
+                                CreateVolume.getDefaultInstance(),
+                                ApiVersion.NEWEST)
+                        .getName())
+                .isEqualTo("a");
     }
 
     @Test

@@ -25,7 +25,11 @@ import org.jspecify.annotations.Nullable;
  * @param instructions those of all stages that are built, in the order of the Dockerfile
  */
 public record Plan(
-        Step result, Map<String, @Nullable Object> document, List<Happening> history, List<String> unusedArguments, List<Instruction> instructions) {
+        Step result,
+        Map<String, @Nullable Object> document,
+        List<Happening> history,
+        List<String> unusedArguments,
+        List<Instruction> instructions) {
     /**
      * An instruction as the classic builder lists it.
      *

@@ -58,7 +58,9 @@ public record Dockerfile(
     }
 
     private static void requireDecoded(Instruction instruction) {
-        Stream.concat(Stream.of(instruction.text()), instruction.heredocs().stream().map(Heredoc::content))
+        Stream.concat(
+                        Stream.of(instruction.text()),
+                        instruction.heredocs().stream().map(Heredoc::content))
                 .flatMap(text -> SourceText.encodingError(text).stream())
                 .findFirst()
                 .ifPresent(error -> {

@@ -68,7 +68,7 @@ public final class SourceText {
         return text.codePoints()
                 .filter(each -> each >= ESCAPE_FIRST && each <= ESCAPE_LAST)
                 .mapToObj(each -> "byte 0x%02X is not valid UTF-8, so the file is probably Latin-1 (ISO-8859-1) or"
-                        .formatted(each & 0xff)
+                                .formatted(each & 0xff)
                         + " Windows-1252; save it as UTF-8, for example with iconv -f WINDOWS-1252 -t UTF-8")
                 .findFirst();
     }

@@ -20,7 +20,8 @@ class SourceTextTest {
         for (String mark : new String[] {"", "\uFEFF"}) {
             byte[] bytes = (mark + ".env\r\ncafé/🐝\r\n").getBytes(Charset.forName(encoding));
 
-            assertThat(IgnoreFile.patterns(SourceText.decode(".dockerignore", bytes))).containsExactly(".env", "café/🐝");
+            assertThat(IgnoreFile.patterns(SourceText.decode(".dockerignore", bytes)))
+                    .containsExactly(".env", "café/🐝");
         }
     }
 
@@ -33,14 +34,18 @@ class SourceTextTest {
 
     @Test
     void latin1InACommentIsHarmless() {
-        assertThat(Dockerfile.parse(latin1("# café\nFROM bb\nRUN true \\\n# café\n x\n")).stages()).hasSize(1);
+        assertThat(Dockerfile.parse(latin1("# café\nFROM bb\nRUN true \\\n# café\n x\n"))
+                        .stages())
+                .hasSize(1);
         assertThat(IgnoreFile.patterns(latin1("# café\n.env\n"))).containsExactly(".env");
     }
 
     @Test
     void patternsThatWouldMatchNothingAreRejected() {
-        assertThatThrownBy(() -> IgnoreFile.patterns(latin1(".git\ncafé\n"))).hasMessageContainingAll("line 2", "Latin-1");
-        assertThatThrownBy(() -> IgnoreFile.patterns(latin1(".git\n.\0e\0n\0v\0\n\0"))).hasMessageContainingAll("line 2", "UTF-16");
+        assertThatThrownBy(() -> IgnoreFile.patterns(latin1(".git\ncafé\n")))
+                .hasMessageContainingAll("line 2", "Latin-1");
+        assertThatThrownBy(() -> IgnoreFile.patterns(latin1(".git\n.\0e\0n\0v\0\n\0")))
+                .hasMessageContainingAll("line 2", "UTF-16");
         assertThatThrownBy(() -> latin1("\u00ff\u00fea\0b")).hasMessageContaining("UTF-16LE");
     }
 }

@@ -8,7 +8,11 @@ import java.util.Optional;
 public final class IgnoreFile {
     private IgnoreFile() {}
 
-    /** @throws DockerfileException when a pattern is in an unknown encoding, so that it would silently match nothing */
+    /**
+     * Returns the patterns.
+     *
+     * @throws DockerfileException when one is in an unknown encoding, so that it would silently match nothing
+     */
     public static List<String> patterns(String text) {
         List<String> patterns = new ArrayList<>();
         String clean = text.startsWith("\uFEFF") ? text.substring(1) : text;

@@ -2,6 +2,8 @@ package io.skep.cli;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -42,6 +44,8 @@ final class NetCommand implements Runnable {
                 "Compares what a node really has (bridges, links between nodes, addresses, routes, rules of nftables,"
                         + " answers of name servers) with what its containers, the managers and the other nodes say, and"
                         + " names each difference and the way out.",
+                "Also probes the ports and tunnels to the other nodes, and prints the firewall rules for those that are"
+                        + " blocked.",
                 "Ends with 0 when there is none, else with 1."
             },
             mixinStandardHelpOptions = true)
@@ -66,7 +70,7 @@ final class NetCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            return print(engine.get("/skep/network/check?wait=" + waitSeconds), terminal.out());
+            return print(engine.get("/skep/network/check?scope=all&wait=" + waitSeconds), terminal.out());
         }
     }
 
@@ -94,7 +98,8 @@ final class NetCommand implements Runnable {
     /** Returns how the command ends. */
     static int print(Map<?, ?> answer, PrintWriter out) {
         List<Map<?, ?>> differences = WhyCommand.objects(answer, "Differences");
-        if (differences.isEmpty()) {
+        List<Map<?, ?>> paths = WhyCommand.objects(answer, "Paths");
+        if (differences.isEmpty() && paths.isEmpty()) {
             out.println("The networks of this node are as they should be.");
             return CommandLine.ExitCode.OK;
         }
@@ -102,6 +107,16 @@ final class NetCommand implements Runnable {
             out.println(WhyCommand.text(each, "Where") + ": " + WhyCommand.text(each, "What"));
             out.println("  > " + WhyCommand.text(each, "WayOut"));
         }
+        // One firewall usually blocks the paths to all nodes.
+        Map<List<String>, List<String>> byFix = new LinkedHashMap<>();
+        for (Map<?, ?> path : paths) {
+            byFix.computeIfAbsent(WhyCommand.texts(path, "Fix"), _ -> new ArrayList<>())
+                    .add(WhyCommand.text(path, "Message"));
+        }
+        byFix.forEach((fix, messages) -> {
+            messages.forEach(message -> out.println("data path: " + message));
+            out.println("  > " + String.join("\n      ", fix));
+        });
         return CommandLine.ExitCode.SOFTWARE;
     }
 }

@@ -99,10 +99,6 @@ public final class NetworkFiles {
         }
     }
 
-    static Resolver ofHost() throws IOException {
-        return HostResolver.SYSTEM.uplink();
-    }
-
     /** Returns the host's DNS servers, those behind a local stub rather than the stub. */
     public static List<InetAddress> nameServersOfHost() throws IOException {
         return HostResolver.addresses(HostResolver.SYSTEM.uplink().servers());

@@ -137,8 +137,13 @@ final class TaskNetworks {
         return asked.build();
     }
 
-    /** Lets all nodes know a task by its names and its service, in each of its networks. */
-    void announce(Task task, Container container) throws IOException {
+    /**
+     * Lets all nodes know a task by its names and its service, in each of its networks. Returns when that has been
+     * handed to gossip: once the task is reported as running, an update withdraws the next one, and that news must not
+     * overtake this.
+     */
+    void announce(Task task, Container container) throws IOException, InterruptedException {
+        boolean announced = false;
         for (NetworkAttachment attachment : task.getNetworksList()) {
             Network network = attachment.getNetwork();
             EndpointSettings place = container
@@ -161,6 +166,14 @@ final class TaskNetworks {
                                         networks.get()
                                                 .outsideAddress(container.id())
                                                 .orElse(null)));
+                announced = true;
+            }
+        }
+        if (announced) {
+            try {
+                networks.get().cluster().announced().get(NOTED_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (ExecutionException | TimeoutException e) {
+                LOG.debug("task {} is reported as running before other nodes know it", task.getId(), e);
             }
         }
     }

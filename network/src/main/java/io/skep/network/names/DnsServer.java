@@ -50,16 +50,6 @@ public final class DnsServer implements AutoCloseable {
     private final NetworkNamespace container;
     private final DnsListener listener;
 
-    public DnsServer(
-            NetworkNamespace container,
-            Names names,
-            List<Upstream> upstreams,
-            boolean singleLabelsEndHere,
-            ExecutorService executor)
-            throws IOException {
-        this(container, names, () -> upstreams, singleLabelsEndHere, executor);
-    }
-
     /**
      * Starts a server.
      *

@@ -180,6 +180,11 @@ final class KnownServices {
         return told.orphaned() || runsSkep(told.owner());
     }
 
+    /** The members of gossip by name, this node too. */
+    Map<String, Gossip.Member> members() {
+        return members;
+    }
+
     boolean runsSkep(String owner) {
         return skepNodes.contains(owner);
     }

@@ -40,8 +40,9 @@ public final class KernelServiceNetwork implements ServiceNetwork {
         this.mesh = new RoutingMesh(host, reservations, conditions, executor);
     }
 
-    public KernelServiceNetwork(NetworkNamespace host, PortReservations reservations) {
-        this(host, reservations, new NodeConditions(java.time.InstantSource.system()));
+    /** Returns the address at which a node answers ICMP echo in the tunnel of the routing mesh. */
+    public static InetAddress probeAddress(InetAddress tunnelEnd) {
+        return RoutingMesh.hostAddress(tunnelEnd);
     }
 
     @Override

@@ -1,0 +1,62 @@
+package io.skep.network.overlay;
+
+import io.skep.gossip.Gossip;
+import io.skep.gossip.wire.EndpointRecord;
+import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.Subnet;
+import io.skep.network.overlay.JoinedNetwork.Told;
+import io.skep.network.probe.ProbeTargets;
+import io.skep.network.service.KernelServiceNetwork;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Derives the targets of data path probes from what gossip says. */
+final class ProbedNodes {
+    /** A node's load balancer looks like a task that is not healthy yet. Either answers ICMP echo. */
+    private static final int ADDRESSES_MAX = 3;
+
+    private ProbedNodes() {}
+
+    /**
+     * Returns nothing until the managers have sent the gossip keys.
+     *
+     * @param balancer file of this node's namespace in the ingress network
+     */
+    static Optional<ProbeTargets> of(
+            ClusterPlace place, int dataPort, KnownServices known, @Nullable JoinedNetwork ingress, Path balancer) {
+        if (place.keys().isEmpty()) {
+            return Optional.empty();
+        }
+        Map<String, List<InetAddress>> addresses = new HashMap<>();
+        Map<String, InetAddress> ends = new HashMap<>();
+        if (ingress != null) {
+            ingress.peers.forEach((endpoint, peer) -> {
+                Told<EndpointRecord> record = ingress.records.get(endpoint);
+                List<InetAddress> some = addresses.computeIfAbsent(peer.owner(), _ -> new ArrayList<>());
+                if (some.size() < ADDRESSES_MAX
+                        && (record == null || record.value().getServiceId().isEmpty())) {
+                    some.add(Subnet.parse(peer.value().getEndpointIp()).address());
+                }
+                ingress.host(endpoint).ifPresent(end -> ends.put(peer.owner(), end));
+            });
+        }
+        List<ProbeTargets.Member> members = new ArrayList<>();
+        for (Gossip.Member member : known.members().values()) {
+            InetAddress end = ends.get(member.name());
+            if (!member.address().equals(place.advertised())) {
+                members.add(new ProbeTargets.Member(
+                        member.address(),
+                        addresses.getOrDefault(member.name(), List.of()),
+                        end != null && member.answersMeshProbes() ? KernelServiceNetwork.probeAddress(end) : null));
+            }
+        }
+        return Optional.of(new ProbeTargets(
+                place.keys(), dataPort, ingress == null ? null : NetworkNamespace.at(balancer), members));
+    }
+}

@@ -1,0 +1,169 @@
+package io.skep.network.probe;
+
+import io.skep.gossip.GossipNode;
+import io.skep.gossip.GossipPing;
+import io.skep.network.kernel.HostEcho;
+import io.skep.network.kernel.NetworkNamespace;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.DatagramPacket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends real packets to another node on each path that a swarm needs. Every probe has a socket of its own, so it is a
+ * new flow for a firewall: gossip's own packets often pass one as replies.
+ *
+ * <p>Thread-safe.
+ */
+final class PathProbe {
+    /** A probe gives up after this many attempts, so single lost packets do not count. */
+    private static final int ATTEMPTS = 4;
+
+    private static final int ATTEMPT_MILLIS = 600;
+    private static final int POLL_MILLIS = 20;
+
+    /** The outcome of one probe. */
+    enum Reply {
+        /** Not sent. */
+        SKIPPED,
+        /** Nothing came back, or an ICMP error that a firewall and a missing host both cause. */
+        NONE,
+        /** The port is closed, or a firewall says so. */
+        REFUSED,
+        /** The kernel accepted a connection, but no process answered. */
+        CONNECTED,
+        ANSWERED;
+
+        /** Whether the other host sent something. */
+        boolean showsHost() {
+            return this != SKIPPED && this != NONE;
+        }
+    }
+
+    /**
+     * A node to probe.
+     *
+     * @param member null for a manager that gossip does not know
+     * @param managerPort 0 for a worker
+     */
+    record Peer(InetAddress address, ProbeTargets.@Nullable Member member, int managerPort) {}
+
+    /**
+     * The outcomes for one node.
+     *
+     * @param host ICMP echo to its address
+     * @param overlay ICMP echo through VXLAN, in the ingress network
+     * @param mesh ICMP echo through the tunnel of the routing mesh, which the node forwards like a client's packet
+     */
+    record Replies(Reply host, Reply manager, Reply gossipTcp, Reply gossipUdp, Reply overlay, Reply mesh) {}
+
+    private final NetworkNamespace host;
+
+    PathProbe(NetworkNamespace host) {
+        this.host = host;
+    }
+
+    /** Takes up to a few seconds. */
+    Replies probe(ProbeTargets swarm, Peer peer) throws InterruptedException, ExecutionException {
+        InetAddress address = peer.address();
+        InetSocketAddress gossip = new InetSocketAddress(address, GossipNode.PORT);
+        ProbeTargets.Member member = peer.member();
+        NetworkNamespace balancer = swarm.balancer();
+        InetAddress mesh = member == null ? null : member.mesh();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<Reply>> replies = threads.invokeAll(List.<Callable<Reply>>of(
+                    () -> ping(host, List.of(address)),
+                    () -> peer.managerPort() == 0
+                            ? Reply.SKIPPED
+                            : tcp(new InetSocketAddress(address, peer.managerPort()), new byte[0]),
+                    () -> tcp(gossip, GossipPing.stream(swarm.keys())),
+                    () -> udp(gossip, GossipPing.datagram(swarm.keys())),
+                    () -> member == null || balancer == null ? Reply.SKIPPED : ping(balancer, member.ingress()),
+                    () -> mesh == null || balancer == null ? Reply.SKIPPED : ping(host, List.of(mesh))));
+            return new Replies(
+                    replies.get(0).get(),
+                    replies.get(1).get(),
+                    replies.get(2).get(),
+                    replies.get(3).get(),
+                    replies.get(4).get(),
+                    replies.get(5).get());
+        }
+    }
+
+    private static Reply ping(NetworkNamespace from, List<InetAddress> anyOf) throws IOException, InterruptedException {
+        if (anyOf.isEmpty()) {
+            return Reply.SKIPPED;
+        }
+        try (HostEcho echo = new HostEcho(from)) {
+            for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+                for (InetAddress address : anyOf) {
+                    echo.ask(address);
+                }
+                long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ATTEMPT_MILLIS);
+                do {
+                    Thread.sleep(POLL_MILLIS);
+                    if (!echo.answers().isEmpty()) {
+                        return Reply.ANSWERED;
+                    }
+                } while (System.nanoTime() < end);
+            }
+            return Reply.NONE;
+        }
+    }
+
+    /** @param request empty to connect only */
+    private Reply tcp(InetSocketAddress to, byte[] request) throws IOException {
+        try (SocketChannel channel = host.run(SocketChannel::open)) {
+            try {
+                channel.socket().connect(to, ATTEMPTS * ATTEMPT_MILLIS);
+            } catch (ConnectException e) {
+                return Reply.REFUSED;
+            } catch (IOException e) {
+                return Reply.NONE;
+            }
+            if (request.length == 0) {
+                return Reply.CONNECTED;
+            }
+            try {
+                channel.socket().setSoTimeout(ATTEMPTS * ATTEMPT_MILLIS);
+                channel.socket().getOutputStream().write(request);
+                return channel.socket().getInputStream().read(new byte[256]) > 0 ? Reply.ANSWERED : Reply.CONNECTED;
+            } catch (IOException e) {
+                return Reply.CONNECTED;
+            }
+        }
+    }
+
+    private Reply udp(InetSocketAddress to, byte[] request) throws IOException {
+        // Not connected: a host with several addresses may reply from another one.
+        try (DatagramChannel channel = host.run(DatagramChannel::open)) {
+            channel.socket().setSoTimeout(ATTEMPT_MILLIS);
+            for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+                try {
+                    channel.send(ByteBuffer.wrap(request), to);
+                    channel.socket().receive(new DatagramPacket(new byte[1], 1));
+                    return Reply.ANSWERED;
+                } catch (SocketTimeoutException e) {
+                    // Try again.
+                } catch (IOException e) {
+                    // No route, or this host's firewall drops it.
+                    return Reply.NONE;
+                }
+            }
+            return Reply.NONE;
+        }
+    }
+}

@@ -15,6 +15,7 @@ import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Resources;
 import io.skep.engine.runtime.HostConfigRules;
+import io.skep.engine.volume.ImageMounts;
 import io.skep.image.ImageSource;
 import io.skep.image.ImageSource.Image;
 import io.skep.image.ImageUsers;
@@ -42,6 +43,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -170,7 +172,9 @@ public final class Containers {
     List<ImageUsers.User> imageUsers() {
         return byId.values().stream()
                 .map(Container::record)
-                .map(each -> new ImageUsers.User(each.getId(), each.getImageId(), isAlive(each)))
+                .flatMap(each -> Stream.concat(Stream.of(each.getImageId()), ImageMounts.of(each).stream())
+                        .distinct()
+                        .map(image -> new ImageUsers.User(each.getId(), image, isAlive(each))))
                 .toList();
     }
 

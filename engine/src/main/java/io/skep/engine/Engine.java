@@ -20,6 +20,7 @@ import io.skep.engine.runtime.Host;
 import io.skep.engine.runtime.RuntimeVersion;
 import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
+import io.skep.engine.volume.ImageMounts;
 import io.skep.engine.volume.VolumeMounts;
 import io.skep.engine.volume.Volumes;
 import io.skep.image.ImagePeers;
@@ -270,7 +271,11 @@ public final class Engine implements AutoCloseable {
                 folder,
                 settings.execRoot().resolve("pipes"),
                 networking,
-                new VolumeMounts(volumes, settings.execRoot().resolve("mounts"), executor),
+                new VolumeMounts(
+                        volumes,
+                        new ImageMounts(containerd, layers, store),
+                        settings.execRoot().resolve("mounts"),
+                        executor),
                 new DockerDataRoot(DockerDataRoot.DEFAULT, root.toAbsolutePath()),
                 usable,
                 host,

@@ -19,6 +19,7 @@ import io.skep.engine.record.HostConfig;
 import io.skep.engine.runtime.Host;
 import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
+import io.skep.engine.volume.ImageMounts;
 import io.skep.engine.volume.VolumeMounts;
 import io.skep.engine.volume.Volumes;
 import io.skep.image.ImageSource.Image;
@@ -91,7 +92,7 @@ public final class TestEngine implements AutoCloseable {
                     folder,
                     fixture.folder.resolve("pipes"),
                     networking,
-                    new VolumeMounts(volumes, fixture.folder.resolve("mounts"), executor),
+                    new VolumeMounts(volumes, new ImageMounts(fixture.containerd, new Layers(fixture.containerd, "overlayfs"), (_, _) -> image), fixture.folder.resolve("mounts"), executor),
                     new DockerDataRoot(fixture.folder.resolve("docker"), fixture.folder),
                     runtimes.on(host),
                     host,

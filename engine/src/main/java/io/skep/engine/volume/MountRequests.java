@@ -261,9 +261,9 @@ final class MountRequests {
     static Wanted mount(Mount mount) {
         String type = mount.getType().isEmpty() ? "volume" : mount.getType();
         String prefix = "invalid mount config for type \"" + type + "\": ";
-        if (!Set.of("bind", "volume", "tmpfs").contains(type)) {
+        if (!Set.of("bind", "volume", "tmpfs", ImageMounts.TYPE).contains(type)) {
             throw EngineException.invalid(prefix
-                    + (Set.of("npipe", "cluster", "image").contains(type)
+                    + (Set.of("npipe", "cluster").contains(type)
                             ? "this engine has no such mounts"
                             : "mount type unknown"));
         }
@@ -277,12 +277,16 @@ final class MountRequests {
         if (mount.hasTmpfsOptions() && !type.equals("tmpfs")) {
             throw EngineException.invalid(prefix + "field TmpfsOptions must not be specified");
         }
+        if (mount.hasImageOptions() && !type.equals(ImageMounts.TYPE)) {
+            throw EngineException.invalid(prefix + "field ImageOptions must not be specified");
+        }
         MountPoint.Builder point = MountPoint.newBuilder()
                 .setType(type)
                 .setDestination(destination)
                 .setWritable(!mount.getReadOnly());
         return switch (type) {
             case "bind" -> Wanted.of(bindMount(mount, point, prefix));
+            case ImageMounts.TYPE -> Wanted.of(imageMount(mount, point, prefix));
             case "tmpfs" -> {
                 if (!mount.getSource().isEmpty()) {
                     throw EngineException.invalid(prefix + "field Source must not be specified");
@@ -311,6 +315,21 @@ final class MountRequests {
                                 : null);
             }
         };
+    }
+
+    /** An image is always mounted read-only. */
+    private static MountPoint.Builder imageMount(Mount mount, MountPoint.Builder point, String prefix) {
+        if (mount.getSource().isEmpty()) {
+            throw EngineException.invalid(prefix + "field Source must not be empty");
+        }
+        String subpath = mount.getImageOptions().getSubpath();
+        if (subpath.startsWith("/") || List.of(subpath.split("/", -1)).contains("..")) {
+            throw EngineException.invalid(prefix + "subpath must be a relative path within the image");
+        }
+        return point.setName(mount.getSource())
+                .setSubpath(subpath)
+                .setWritable(false)
+                .setPropagation("rprivate");
     }
 
     private static MountPoint.Builder bindMount(Mount mount, MountPoint.Builder point, String prefix) {

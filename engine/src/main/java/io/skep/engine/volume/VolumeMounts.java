@@ -41,7 +41,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Mounts volumes, folders of the host and memory into containers.
+ * Mounts volumes, images, folders of the host and memory into containers.
  *
  * <p>A folder within a volume ({@code Subpath}) is found without leaving the volume, whatever links are in it, and
  * mounted to a place of its own, which is what the runtime is told: were it told a path, a link that is put there at
@@ -55,6 +55,7 @@ public final class VolumeMounts implements MountSource {
     private static final int PIPE_BYTES = 256 << 10;
 
     private final Volumes volumes;
+    private final ImageMounts images;
     private final Path folder;
     private final ExecutorService executor;
 
@@ -63,8 +64,9 @@ public final class VolumeMounts implements MountSource {
      *
      * @param folder where mounts are made that end with the machine
      */
-    public VolumeMounts(Volumes volumes, Path folder, ExecutorService executor) throws IOException {
+    public VolumeMounts(Volumes volumes, ImageMounts images, Path folder, ExecutorService executor) throws IOException {
         this.volumes = volumes;
+        this.images = images;
         this.folder = folder;
         this.executor = executor;
         MountedRoot.clear(roots());
@@ -98,6 +100,13 @@ public final class VolumeMounts implements MountSource {
         try {
             for (Wanted wanted : MountRequests.read(container, others).values()) {
                 MountPoint point = wanted.point();
+                if (point.getType().equals(ImageMounts.TYPE)) {
+                    // Added first, so that a failure releases its lease.
+                    points.add(point);
+                    int index = points.size() - 1;
+                    points.set(index, images.create(container.getId(), point, index));
+                    continue;
+                }
                 if (!point.getType().equals("volume")) {
                     points.add(point);
                     continue;
@@ -197,6 +206,12 @@ public final class VolumeMounts implements MountSource {
                     switch (point.getType()) {
                         case "bind" -> bind(point);
                         case "tmpfs" -> new Mounted(point.getDestination(), "tmpfs", "tmpfs", point.getOptionsList());
+                        case ImageMounts.TYPE ->
+                            new Mounted(
+                                    point.getDestination(),
+                                    "bind",
+                                    image(container, point, i).toString(),
+                                    List.of("rbind", readOnly(point), point.getPropagation()));
                         default -> volume(container, point, i);
                     });
         }
@@ -284,6 +299,14 @@ public final class VolumeMounts implements MountSource {
         return new Mounted(point.getDestination(), "bind", source.toString(), options);
     }
 
+    private Path image(ContainerRecord container, MountPoint point, int index) {
+        try (MountedRoot image = MountedRoot.of(roots(), images.mounts(container.getId(), index), true)) {
+            return subpath(container, point, image.path(), index);
+        } catch (IOException e) {
+            throw EngineException.internal("failed to mount image " + point.getName() + ": " + e.getMessage(), e);
+        }
+    }
+
     private Path subpath(ContainerRecord container, MountPoint point, Path data, int index) {
         Path target = subpaths(container).resolve(Integer.toString(index));
         try (Root root = Root.of(data)) {
@@ -304,10 +327,10 @@ public final class VolumeMounts implements MountSource {
             return target;
         } catch (NoSuchFileException | NotDirectoryException e) {
             throw EngineException.invalid("cannot access path " + data.resolve(point.getSubpath()) + ": there is no "
-                    + point.getSubpath() + " in volume " + point.getName());
+                    + point.getSubpath() + " in " + point.getType() + " " + point.getName());
         } catch (IOException e) {
             throw EngineException.internal(
-                    point.getSubpath() + " of volume " + point.getName() + " cannot be mounted: " + e.getMessage(), e);
+                    point.getSubpath() + " of " + point.getType() + " " + point.getName() + " cannot be mounted: " + e.getMessage(), e);
         }
     }
 
@@ -347,6 +370,7 @@ public final class VolumeMounts implements MountSource {
     @Override
     public void release(ContainerRecord container, boolean anonymousToo) {
         deactivate(container);
+        images.release(container);
         for (MountPoint point : container.getMountsList()) {
             if (!point.getType().equals("volume")) {
                 continue;
@@ -394,6 +418,7 @@ public final class VolumeMounts implements MountSource {
     private @Nullable Path source(ContainerRecord container, MountPoint point) {
         return switch (point.getType()) {
             case "tmpfs" -> null;
+            case ImageMounts.TYPE -> image(container, point, container.getMountsList().indexOf(point));
             case "bind" -> {
                 SharedFolders.OF_HOST.requireMounted(point.getSource());
                 Path source = Path.of(point.getSource());

@@ -92,7 +92,12 @@ public final class TestEngine implements AutoCloseable {
                     folder,
                     fixture.folder.resolve("pipes"),
                     networking,
-                    new VolumeMounts(volumes, new ImageMounts(fixture.containerd, new Layers(fixture.containerd, "overlayfs"), (_, _) -> image), fixture.folder.resolve("mounts"), executor),
+                    new VolumeMounts(
+                            volumes,
+                            new ImageMounts(
+                                    fixture.containerd, new Layers(fixture.containerd, "overlayfs"), (_, _) -> image),
+                            fixture.folder.resolve("mounts"),
+                            executor),
                     new DockerDataRoot(fixture.folder.resolve("docker"), fixture.folder),
                     runtimes.on(host),
                     host,

@@ -330,7 +330,9 @@ public final class VolumeMounts implements MountSource {
                     + point.getSubpath() + " in " + point.getType() + " " + point.getName());
         } catch (IOException e) {
             throw EngineException.internal(
-                    point.getSubpath() + " of " + point.getType() + " " + point.getName() + " cannot be mounted: " + e.getMessage(), e);
+                    point.getSubpath() + " of " + point.getType() + " " + point.getName() + " cannot be mounted: "
+                            + e.getMessage(),
+                    e);
         }
     }
 
@@ -418,7 +420,8 @@ public final class VolumeMounts implements MountSource {
     private @Nullable Path source(ContainerRecord container, MountPoint point) {
         return switch (point.getType()) {
             case "tmpfs" -> null;
-            case ImageMounts.TYPE -> image(container, point, container.getMountsList().indexOf(point));
+            case ImageMounts.TYPE ->
+                image(container, point, container.getMountsList().indexOf(point));
             case "bind" -> {
                 SharedFolders.OF_HOST.requireMounted(point.getSource());
                 Path source = Path.of(point.getSource());

@@ -22,8 +22,8 @@ import picocli.CommandLine.Unmatched;
 @Command(
         name = "doctor",
         description = {
-            "Looks at this machine as a board for Skep: kernel, memory limits, programs, clock, ports, MTU, certificates,"
-                    + " disk and Java. Names the way out of each finding.",
+            "Checks that this host meets Skep's requirements, and suggests fixes: kernel, memory limits, programs, clock,"
+                    + " ports, firewall, MTU, certificates, disk, Java and node conditions.",
             "Needs no running skepd. Without root it cannot see who has a port, nor files of others. Ends with 1 when"
                     + " something keeps Skep from running.",
             "Takes the flags of skepd, so: skep doctor --config-file FILE"
@@ -59,6 +59,7 @@ final class DoctorCommand implements Callable<Integer> {
             findings.addAll(doctor.smallBoard(Machine.memoryBytes()));
             findings.add(clock(LinuxClock.isSynchronised()));
             findings.addAll(doctor.ports());
+            findings.addAll(FirewallFindings.of(configuration.hosts(), System.getenv("DOCKER_HOST")));
             findings.add(doctor.mtu());
         }
         findings.addAll(doctor.certificates(terminal.clock().instant()));

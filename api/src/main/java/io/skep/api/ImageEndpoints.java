@@ -19,6 +19,7 @@ import java.util.Optional;
 final class ImageEndpoints {
     private static final String REGISTRY_AUTH = "X-Registry-Auth";
     private static final ApiVersion WITH_DESCRIPTORS = ApiVersion.parse("1.48");
+    private static final ApiVersion WITH_CONTAINER_COUNTS = ApiVersion.parse("1.51");
     private static final ApiVersion WITH_MANIFESTS = ApiVersion.parse("1.47");
     private static final ApiVersion WITHOUT_VIRTUAL_SIZE = ApiVersion.parse("1.44");
 
@@ -61,6 +62,9 @@ final class ImageEndpoints {
             ImageSummary.Builder summary = each.toBuilder();
             if (call.version().compareTo(WITHOUT_VIRTUAL_SIZE) < 0) {
                 summary.setVirtualSize(each.getSize());
+            }
+            if (call.version().compareTo(WITH_CONTAINER_COUNTS) < 0) {
+                summary.setContainers(-1);
             }
             if (call.version().compareTo(WITH_DESCRIPTORS) < 0) {
                 summary.clearTarget();
@@ -154,8 +158,8 @@ final class ImageEndpoints {
                 .toString();
     }
 
-    private static List<String> platforms(Call call) {
-        return call.query().getOrDefault("platform", List.of()).stream()
+    private static List<String> platforms(Call call, String parameter) {
+        return call.query().getOrDefault(parameter, List.of()).stream()
                 .filter(each -> !each.isEmpty())
                 .map(ImageEndpoints::platform)
                 .toList();
@@ -171,7 +175,7 @@ final class ImageEndpoints {
         if (call.version().compareTo(WITH_DESCRIPTORS) < 0) {
             inspect.clearTarget();
         }
-        return Reply.json(RecordJson.object(inspect.build()));
+        return Reply.json(ImageInspectJson.write(inspect.build(), call.version()));
     }
 
     private Reply history(Call call) {
@@ -184,11 +188,11 @@ final class ImageEndpoints {
     }
 
     private Reply remove(Call call) {
-        if (!call.query("platforms").isEmpty()) {
-            throw new ApiException(
-                    501, "removing one platform of an image is not supported: remove the image as a whole");
-        }
-        return Reply.json(RecordJson.array(images().remove(call.path("name"), call.flag("force"))));
+        List<String> platforms = platforms(call, "platforms");
+        return Reply.json(RecordJson.array(
+                platforms.isEmpty()
+                        ? images().remove(call.path("name"), call.flag("force"))
+                        : images().removePlatforms(call.path("name"), platforms, call.flag("force"))));
     }
 
     private Reply prune(Call call) {
@@ -239,13 +243,13 @@ final class ImageEndpoints {
 
     private Reply load(Call call) throws InterruptedException {
         Images images = images();
-        List<String> platforms = platforms(call);
+        List<String> platforms = platforms(call, "platform");
         return ProgressReply.ofLinesAlone(progress -> images.load(call.input(), platforms, progress));
     }
 
     private Reply save(Call call, List<String> names) {
         Images images = images();
-        List<String> platforms = platforms(call);
+        List<String> platforms = platforms(call, "platform");
         images.requireAll(names, platforms);
         return new Reply.Streamed(200, "application/x-tar", out -> {
             try (OutputStream pieces = BodyOutput.gathering(out)) {

@@ -44,6 +44,8 @@ final class ImagePartEndpoint {
                         content.mediaType(),
                         "Skep-Size",
                         Long.toString(content.size()),
+                        "Skep-Credentials",
+                        part.fingerprint(),
                         "Skep-Named-At",
                         Long.toString(part.named().toEpochMilli())),
                 out -> part.bytes().writeTo(new BodyOutput(out), offset));

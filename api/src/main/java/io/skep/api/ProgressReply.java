@@ -3,6 +3,7 @@ package io.skep.api;
 import io.skep.build.BuildException;
 import io.skep.common.EngineException;
 import io.skep.image.ImageProgress;
+import io.skep.image.oci.ContentDescriptor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -128,6 +129,15 @@ final class ProgressReply {
                 }
                 case ImageProgress.Output(String text) -> out.text("stream", text);
                 case ImageProgress.Built(String id) -> out.tree("aux", Map.of("ID", id));
+                case ImageProgress.PushedInsteadOfIndex(ContentDescriptor index, ContentDescriptor manifest) -> {
+                    out.tree("progressDetail", Map.of());
+                    out.tree(
+                            "aux",
+                            Map.of(
+                                    "manifestPushedInsteadOfIndex", true,
+                                    "originalIndex", index.tree(),
+                                    "selectedManifest", manifest.tree()));
+                }
                 case ImageProgress.Pushed(String tag, String digest, long size) -> {
                     out.tree("progressDetail", Map.of());
                     out.tree("aux", Map.of("Tag", tag, "Digest", digest, "Size", size));

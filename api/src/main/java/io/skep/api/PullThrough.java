@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * Copies of images from registries outside, made when they are first asked for: the repository
  * {@code docker.io/library/nginx} of the cluster's registry stands for the image of that name.
  *
- * <p>What a tag stands for is asked outside each time; without an answer the copy counts. Of an image for several
- * platforms only those that somebody pulls are kept.
+ * <p>What a tag stands for is asked outside each time, with HEAD and without credentials; without an answer the copy
+ * counts. Of an image for several platforms only those that somebody pulls are kept.
  */
 final class PullThrough {
     private static final Logger LOG = LoggerFactory.getLogger(PullThrough.class);
@@ -71,7 +71,7 @@ final class PullThrough {
         if (upstream.isEmpty()) {
             return Optional.empty();
         }
-        Optional<Repository.Document> fresh = ask(upstream.get(), reference, copy != null)
+        Optional<Repository.Document> fresh = ask(repository, upstream.get(), reference, copy != null)
                 .filter(manifest -> copy == null
                         || !copy.getDigest().equals(manifest.descriptor().digest()));
         if (fresh.isPresent()) {
@@ -84,9 +84,11 @@ final class PullThrough {
         return fresh;
     }
 
-    private static Optional<Repository.Document> ask(Repository upstream, String reference, boolean hasCopy)
+    private Optional<Repository.Document> ask(String repository, Repository upstream, String reference, boolean hasCopy)
             throws InterruptedException {
-        FutureTask<Repository.Document> question = new FutureTask<>(() -> upstream.document(reference));
+        RegistryStore store = engine.engine().images().registry();
+        FutureTask<Repository.Document> question =
+                new FutureTask<>(() -> store.resolve(repository, upstream, reference));
         Thread.ofVirtual().name("pull-through").start(question);
         try {
             return Optional.of(

@@ -3,26 +3,33 @@ package io.skep.api;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.skep.common.Digests;
 import io.skep.common.MediaTypes;
 import io.skep.control.CommandException;
 import io.skep.control.access.RegistryNames;
 import io.skep.image.RegistryStore;
 import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.Reference;
+import io.skep.image.oci.RegistryDocument;
 import io.skep.image.oci.Repository;
 import io.skep.store.ClusterState;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +52,11 @@ final class RegistryEndpoints {
     private static final Pattern UPLOAD = Pattern.compile("[0-9a-f-]{36}");
     private static final Pattern REPOSITORY =
             Pattern.compile("[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*)*");
+    private static final Pattern TAG = Pattern.compile("\\w[\\w.-]{0,127}");
     private static final int REPOSITORY_LENGTH_MAX = 200;
+
+    /** RFC 6838 allows 127 characters for the type and for the subtype. */
+    private static final int MEDIA_TYPE_LENGTH_MAX = 255;
 
     private final Gate gate;
     private final EngineGate engine;
@@ -76,6 +87,7 @@ final class RegistryEndpoints {
         add(router, "DELETE", manifest, this::removeManifest);
         add(router, "GET", blob, this::blob);
         add(router, "HEAD", blob, this::blob);
+        add(router, "DELETE", blob, this::removeBlob);
         router.addStreamed("POST", "/v2/{name...}/blobs/uploads/", guarded(router, this::begin));
         router.addStreamed("PATCH", upload, guarded(router, this::append));
         router.addStreamed("PUT", upload, guarded(router, this::finish));
@@ -263,34 +275,53 @@ final class RegistryEndpoints {
         return page(call, "tags", tags, repository);
     }
 
-    private Reply referrers(Call call) {
+    private Reply referrers(Call call) throws IOException, InterruptedException {
         String repository = repository(call);
         String subject = digest(call.path("digest"));
         String type = call.query("artifactType");
+        List<RegistryImage> referrers = of(state(), repository).stream()
+                .filter(image -> RegistryNames.isDigest(image.getId())
+                        && image.getSubject().equals(subject)
+                        && (type.isEmpty() || type.equals(image.getArtifactType()))
+                        && image.getDigest().compareTo(call.query("last")) > 0)
+                .sorted(Comparator.comparing(RegistryImage::getDigest))
+                .toList();
+        Map<String, String> headers = new LinkedHashMap<>();
+        if (!type.isEmpty()) {
+            headers.put("OCI-Filters-Applied", "artifactType");
+        }
         List<Map<String, Object>> found = new ArrayList<>();
-        for (RegistryImage image : of(state(), repository)) {
-            if (RegistryNames.isDigest(image.getId())
-                    && image.getSubject().equals(subject)
-                    && (type.isEmpty() || type.equals(image.getArtifactType()))) {
-                Map<String, Object> each = new LinkedHashMap<>();
-                each.put("mediaType", image.getMediaType());
-                each.put("digest", image.getDigest());
-                each.put("size", image.getSize());
-                each.put("artifactType", image.getArtifactType());
-                each.put("annotations", image.getAnnotationsMap());
-                found.add(each);
+        long length = 0;
+        for (RegistryImage image : referrers) {
+            Map<String, String> annotations = image.getAnnotationsCount() > 0
+                    ? image.getAnnotationsMap()
+                    : RegistryDocument.parse("", store().manifest(repository, image.getDigest()))
+                            .annotations();
+            length += RegistryTable.length(annotations);
+            if (!found.isEmpty() && (length > ImageDocument.BYTES_MAX / 2 || found.size() == ImageDocument.INDEX_MAX)) {
+                headers.put(
+                        "Link",
+                        "</v2/" + repository + "/referrers/" + subject + "?last="
+                                + referrers.get(found.size() - 1).getDigest() + "&artifactType="
+                                + URLEncoder.encode(type, StandardCharsets.UTF_8) + ">; rel=\"next\"");
+                break;
             }
+            Map<String, Object> each = new LinkedHashMap<>();
+            each.put("mediaType", image.getMediaType());
+            each.put("digest", image.getDigest());
+            each.put("size", image.getSize());
+            if (!image.getArtifactType().isEmpty()) {
+                each.put("artifactType", image.getArtifactType());
+            }
+            each.put("annotations", annotations);
+            found.add(each);
         }
         byte[] index = JsonOut.object(out -> {
             out.number("schemaVersion", 2);
             out.text("mediaType", MediaTypes.OCI_INDEX);
             out.tree("manifests", found);
         });
-        return new Reply.Whole(
-                200,
-                MediaTypes.OCI_INDEX,
-                UnsafeByteOperations.unsafeWrap(index),
-                type.isEmpty() ? Map.of() : Map.of("OCI-Filters-Applied", "artifactType"));
+        return new Reply.Whole(200, MediaTypes.OCI_INDEX, UnsafeByteOperations.unsafeWrap(index), headers);
     }
 
     private static RegistryImage find(ClusterState state, String repository, String reference) {
@@ -325,18 +356,19 @@ final class RegistryEndpoints {
         String repository = repository(call);
         String reference = call.path("reference");
         var _ = state();
-        String type = Optional.ofNullable(call.header("Content-Type")).orElse("");
-        RegistryStore.Stored stored;
-        try {
-            stored = store().keep(repository, type, call.body().toByteArray());
-        } catch (IOException e) {
-            throw new RefusedException(400, "MANIFEST_INVALID", String.valueOf(e.getMessage()));
-        }
-        String digest = stored.content().digest();
+        byte[] bytes = call.body().toByteArray();
+        String digest = Digests.of(bytes);
         if (reference.indexOf(':') >= 0 && !reference.equals(digest)) {
             throw new RefusedException(
                     400, "DIGEST_INVALID", "what was sent as " + reference + " has the digest " + digest);
         }
+        if (!reference.equals(digest) && !TAG.matcher(reference).matches()) {
+            throw new RefusedException(400, "MANIFEST_INVALID", "invalid tag \"" + reference + "\": expected " + TAG);
+        }
+        RegistryDocument document =
+                parse(Optional.ofNullable(call.header("Content-Type")).orElse(""), bytes);
+        requireParts(repository, document);
+        RegistryStore.Stored stored = store().keep(repository, document, bytes);
         var _ = peers.copy(repository, digest, COPY_PATIENCE);
         RegistryImage image = RegistryTable.put(gate, repository, reference, stored, false);
         Map<String, String> headers = new LinkedHashMap<>();
@@ -346,6 +378,56 @@ final class RegistryEndpoints {
             headers.put("OCI-Subject", image.getSubject());
         }
         return reply(201, headers);
+    }
+
+    private static RegistryDocument parse(String contentType, byte[] bytes) {
+        if (bytes.length > ImageDocument.BYTES_MAX) {
+            throw new RefusedException(
+                    413, "MANIFEST_INVALID", "the manifest is larger than " + ImageDocument.BYTES_MAX + " bytes");
+        }
+        RegistryDocument document;
+        try {
+            document = RegistryDocument.parse(contentType, bytes);
+        } catch (IOException e) {
+            throw new RefusedException(400, "MANIFEST_INVALID", String.valueOf(e.getMessage()));
+        }
+        if (document.artifactType().length() > MEDIA_TYPE_LENGTH_MAX) {
+            throw new RefusedException(
+                    400,
+                    "MANIFEST_INVALID",
+                    "the artifact type is longer than " + MEDIA_TYPE_LENGTH_MAX + " characters");
+        }
+        if (document.manifests().size() > ImageDocument.INDEX_MAX) {
+            throw new RefusedException(
+                    400, "MANIFEST_INVALID", "the index lists more than " + ImageDocument.INDEX_MAX + " manifests");
+        }
+        return document;
+    }
+
+    /** Rejects a manifest that could never be pulled or copied to another manager. */
+    private void requireParts(String repository, RegistryDocument document) {
+        for (ContentDescriptor part : Stream.concat(document.blobs().stream(), document.manifests().stream())
+                .toList()) {
+            long size = store().size(repository, part.digest())
+                    .orElseThrow(() -> new RefusedException(
+                            400,
+                            "MANIFEST_BLOB_UNKNOWN",
+                            "the manifest names " + part.digest() + ", which was not sent to the repository "
+                                    + repository));
+            if (size != part.size()) {
+                throw new RefusedException(
+                        400,
+                        "MANIFEST_INVALID",
+                        "the manifest gives " + part.digest() + " a size of " + part.size() + " bytes, but it has "
+                                + size);
+            }
+        }
+    }
+
+    private Reply removeBlob(Call call) {
+        var _ = repository(call);
+        throw new RefusedException(
+                405, "UNSUPPORTED", "blobs cannot be deleted one by one: delete the manifests that refer to them");
     }
 
     private Reply removeManifest(Call call) {
@@ -435,22 +517,29 @@ final class RegistryEndpoints {
         }
     }
 
-    private static String upload(Call call) {
-        String id = call.path("id");
-        if (!UPLOAD.matcher(id).matches()) {
-            throw new RefusedException(404, "BLOB_UPLOAD_UNKNOWN", "there is no upload " + id);
-        }
-        return id;
+    private RegistryStore.Upload upload(Call call) {
+        RegistryStore.Upload upload = new RegistryStore.Upload(repository(call), call.path("id"));
+        var _ = state();
+        return upload;
     }
 
-    private static Reply progress(int status, String repository, String upload, long end) {
+    /** Returns how many bytes of an upload have arrived. */
+    private long offset(RegistryStore.Upload upload) {
+        return Optional.of(upload)
+                .filter(each -> UPLOAD.matcher(each.id()).matches())
+                .flatMap(store()::uploaded)
+                .orElseThrow(
+                        () -> new RefusedException(404, "BLOB_UPLOAD_UNKNOWN", "there is no upload " + upload.id()));
+    }
+
+    private static Reply progress(int status, RegistryStore.Upload upload, long end) {
         return reply(
                 status,
                 Map.of(
                         "Location",
-                        "/v2/" + repository + "/blobs/uploads/" + upload,
+                        "/v2/" + upload.repository() + "/blobs/uploads/" + upload.id(),
                         "Docker-Upload-Uuid",
-                        upload,
+                        upload.id(),
                         "Range",
                         "0-" + Math.max(0, end - 1)));
     }
@@ -470,43 +559,38 @@ final class RegistryEndpoints {
                 return stored(repository, digest);
             }
         }
-        String upload = store.begin();
         if (!call.query("digest").isEmpty()) {
-            return finish(store, call, repository, upload);
+            String digest = digest(call.query("digest"));
+            return finish(call, store.begin(repository), digest);
         }
-        return progress(202, repository, upload, 0);
+        return progress(202, store.begin(repository), 0);
     }
 
-    private long append(RegistryStore store, Call call, String upload) throws IOException, InterruptedException {
-        long offset = store.uploaded(upload);
+    private long append(Call call, RegistryStore.Upload upload) throws IOException, InterruptedException {
+        long offset = offset(upload);
         String range = call.header("Content-Range");
         Matcher chunk = CHUNK.matcher(range == null ? "" : range);
         if (chunk.matches() && Long.parseLong(chunk.group(1)) != offset) {
             throw new RefusedException(
                     416, "BLOB_UPLOAD_INVALID", "the upload goes on at byte " + offset + ", not at " + chunk.group(1));
         }
-        return store.append(upload, offset, call.input());
+        return store().append(upload, offset, call.input());
     }
 
     private Reply append(Call call) throws IOException, InterruptedException {
-        String repository = repository(call);
-        var _ = state();
-        String upload = upload(call);
-        return progress(202, repository, upload, append(store(), call, upload));
+        RegistryStore.Upload upload = upload(call);
+        return progress(202, upload, append(call, upload));
     }
 
     private Reply finish(Call call) throws IOException, InterruptedException {
-        String repository = repository(call);
-        var _ = state();
-        return finish(store(), call, repository, upload(call));
+        return finish(call, upload(call), digest(call.query("digest")));
     }
 
-    private Reply finish(RegistryStore store, Call call, String repository, String upload)
+    private Reply finish(Call call, RegistryStore.Upload upload, String digest)
             throws IOException, InterruptedException {
-        String digest = digest(call.query("digest"));
-        long end = append(store, call, upload);
+        long end = append(call, upload);
         try {
-            store.finish(upload, repository, digest);
+            store().finish(upload, digest);
         } catch (IOException e) {
             if (String.valueOf(e.getMessage()).contains("unexpected commit digest")) {
                 throw new RefusedException(
@@ -514,16 +598,18 @@ final class RegistryEndpoints {
             }
             throw e;
         }
-        return stored(repository, digest);
+        return stored(upload.repository(), digest);
     }
 
     private Reply uploaded(Call call) {
-        return progress(204, repository(call), upload(call), store().uploaded(upload(call)));
+        RegistryStore.Upload upload = upload(call);
+        return progress(204, upload, offset(upload));
     }
 
     private Reply abort(Call call) {
-        var _ = repository(call);
-        store().abort(upload(call));
+        RegistryStore.Upload upload = upload(call);
+        var _ = offset(upload);
+        store().abort(upload);
         return reply(204, Map.of());
     }
 }

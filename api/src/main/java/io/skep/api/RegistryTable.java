@@ -8,16 +8,26 @@ import io.skep.wire.RegistryImage;
 import io.skep.wire.RegistryImageIds;
 import io.skep.wire.RegistryImages;
 import io.skep.wire.UpdateRegistry;
+import java.util.Map;
 
 /** Changes of what the names in the cluster's registry stand for. */
 final class RegistryTable {
+    /** Entries are replicated by Raft and held in the memory of every manager. */
+    private static final int ANNOTATIONS_LENGTH_MAX = 2048;
+
     private RegistryTable() {}
+
+    static long length(Map<String, String> annotations) {
+        return annotations.entrySet().stream()
+                .mapToLong(each -> each.getKey().length() + each.getValue().length() + 1L)
+                .sum();
+    }
 
     /** Enters a manifest under its digest, and under the reference if that is a tag. */
     static RegistryImage put(
             Gate gate, String repository, String reference, RegistryStore.Stored stored, boolean pulledThrough) {
         String digest = stored.content().digest();
-        RegistryImage image = RegistryImage.newBuilder()
+        RegistryImage.Builder entry = RegistryImage.newBuilder()
                 .setId(RegistryNames.of(repository, digest))
                 .setDigest(digest)
                 .setPulledThrough(pulledThrough)
@@ -26,11 +36,15 @@ final class RegistryTable {
                 .setTotalSize(stored.totalBytes())
                 .setSubject(stored.document().subject())
                 .setArtifactType(stored.document().artifactType())
-                .putAllAnnotations(stored.document().annotations())
                 .addAllManifests(stored.document().manifests().stream()
                         .map(each -> each.digest())
-                        .toList())
-                .build();
+                        .toList());
+        Map<String, String> annotations = stored.document().annotations();
+        // Only the list of referrers needs annotations, and it reads large ones from the manifest.
+        if (!entry.getSubject().isEmpty() && length(annotations) <= ANNOTATIONS_LENGTH_MAX) {
+            entry.putAllAnnotations(annotations);
+        }
+        RegistryImage image = entry.build();
         RegistryImages.Builder images = RegistryImages.newBuilder().addImages(image);
         if (!reference.equals(digest)) {
             images.addImages(image.toBuilder().setId(RegistryNames.of(repository, reference)));

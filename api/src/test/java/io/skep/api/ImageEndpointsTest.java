@@ -88,6 +88,20 @@ final class ImageEndpointsTest {
         assertThat(new ProcessBuilder(command).inheritIO().start().waitFor()).isZero();
     }
 
+    private String list(String version) throws Exception {
+        Path answer = folder.resolve("list");
+        String url = "http://localhost/v" + version + "/images/json";
+        run(
+                "curl",
+                "-sf",
+                "-o",
+                answer.toString(),
+                "--unix-socket",
+                served.socket().toString(),
+                url);
+        return Files.readString(answer);
+    }
+
     @AfterAll
     void stop() throws IOException {
         registry.destroyForcibly().onExit().join();
@@ -111,6 +125,8 @@ final class ImageEndpointsTest {
                 .isEqualTo(id + " [\"/bin/echo\",\"hi\"]\n");
         assertThat(docker.ok("history", "--format", "{{.Comment}}", "bee:two")).contains("Imported from -");
         docker.ok("create", "--name", "filled", name);
+        assertThat(list("1.51")).contains("\"Containers\":1,");
+        assertThat(list("1.50")).contains("\"Containers\":-1,");
         docker.ok("cp", files, "filled:/copy");
         Path copy = folder.resolve("copy");
         docker.ok("cp", "filled:/copy", copy.toString());

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.skep.certs.RootCertificateAuthority;
 import io.skep.common.Digests;
+import io.skep.common.MediaTypes;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.Command;
@@ -27,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -211,9 +213,89 @@ class RegistryTest {
                 Thread.onSpinWait();
             }
         }
-        while (!range(location).equals("0-0")) {
+        while (send("GET", location, "", new byte[0]).statusCode() != 404) {
             Thread.onSpinWait();
         }
+    }
+
+    @Test
+    void anUnknownUploadIsNotFound() throws Exception {
+        String location = send("POST", "/v2/mine/blobs/uploads/", "", new byte[0])
+                .headers()
+                .firstValue("Location")
+                .orElseThrow();
+        assertThat(send("GET", location, "", new byte[0]).statusCode()).isEqualTo(204);
+        assertThat(send("GET", location.replace("/mine/", "/theirs/"), "", new byte[0])
+                        .statusCode())
+                .isEqualTo(404);
+        assertThat(send("DELETE", location, "", new byte[0]).statusCode()).isEqualTo(204);
+        for (String method : List.of("GET", "PATCH", "PUT", "DELETE")) {
+            HttpResponse<String> answer =
+                    send(method, location + "?digest=" + Digests.of(new byte[0]), "", new byte[0]);
+            assertThat(answer.statusCode()).as(method).isEqualTo(404);
+            assertThat(answer.body()).contains("BLOB_UPLOAD_UNKNOWN");
+        }
+    }
+
+    @Test
+    void manifestsAreCheckedAsTheSpecificationSays() throws Exception {
+        String config = upload("spec", "{}");
+        byte[] plain = manifest(config, 2, "").getBytes(StandardCharsets.UTF_8);
+        assertThat(send("PUT", "/v2/spec/manifests/1", MANIFEST + "; charset=utf-8", plain)
+                        .statusCode())
+                .isEqualTo(201);
+        assertThat(send("HEAD", "/v2/spec/manifests/1", "", new byte[0])
+                        .headers()
+                        .firstValue("Content-Type"))
+                .contains(MANIFEST);
+
+        assertRejected(putManifest("spec", "2", manifest(config, 3, "")), 400, "a size of 3 bytes, but it has 2");
+        assertRejected(
+                putManifest("spec", "2", manifest(Digests.of(new byte[1]), 2, "")), 400, "MANIFEST_BLOB_UNKNOWN");
+        assertRejected(putManifest("spec", "-2", manifest(config, 2, "")), 400, "invalid tag");
+        assertRejected(putManifest("spec", "2", manifest(config, 2, annotation(5 << 20))), 413, "MANIFEST_INVALID");
+        assertRejected(send("DELETE", "/v2/spec/blobs/" + config, "", new byte[0]), 405, "UNSUPPORTED");
+
+        String layer = upload("spec", "layer");
+        String cache = """
+                {"schemaVersion":2,"mediaType":"%s","manifests":[
+                 {"mediaType":"application/vnd.oci.image.layer.v1.tar+gzip","digest":"%s","size":5},
+                 {"mediaType":"application/vnd.buildkit.cacheconfig.v0","digest":"%s","size":2}]}
+                """.formatted(MediaTypes.OCI_INDEX, layer, config);
+        HttpResponse<String> stored =
+                send("PUT", "/v2/spec/manifests/cache", MediaTypes.OCI_INDEX, cache.getBytes(StandardCharsets.UTF_8));
+        assertThat(stored.statusCode()).as(stored.body()).isEqualTo(201);
+        assertThat(send("GET", "/v2/spec/manifests/cache", "", new byte[0]).body())
+                .isEqualTo(cache);
+    }
+
+    private static void assertRejected(HttpResponse<String> answer, int status, String text) {
+        assertThat(answer.body()).contains(text);
+        assertThat(answer.statusCode()).isEqualTo(status);
+    }
+
+    private static String annotation(int length) {
+        return ",\"annotations\":{\"note\":\"" + "x".repeat(length) + "\"}";
+    }
+
+    @Test
+    void largeAnnotationsAreServedButNotReplicatedByRaft() throws Exception {
+        String config = upload("noted", "{}");
+        String subject = ",\"subject\":{\"mediaType\":\"" + MANIFEST + "\",\"digest\":\"" + config + "\",\"size\":2}";
+        for (int i = 0; i < 2; i++) {
+            assertThat(putManifest("noted", "v" + i, manifest(config, 2, subject + annotation((3 << 20) + i)))
+                            .statusCode())
+                    .isEqualTo(201);
+        }
+        assertThat(cluster.read().registryImages().values()).allMatch(each -> each.getSerializedSize() < 4096);
+        HttpResponse<String> first = send("GET", "/v2/noted/referrers/" + config, "", new byte[0]);
+        assertThat(first.body().length()).isBetween(3 << 20, 4 << 20);
+        String link = first.headers().firstValue("Link").orElseThrow();
+        HttpResponse<String> second = send("GET", link.substring(1, link.indexOf('>')), "", new byte[0]);
+        assertThat(second.body().length())
+                .isBetween(3 << 20, 4 << 20)
+                .isNotEqualTo(first.body().length());
+        assertThat(second.headers().firstValue("Link")).isEmpty();
     }
 
     private String range(String location) throws Exception {

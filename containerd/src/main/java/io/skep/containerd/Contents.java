@@ -109,10 +109,14 @@ public final class Contents {
 
     /** Returns how much of an upload is there already, in bytes; 0 when there is none. */
     public long uploaded(String reference) {
+        return upload(reference).orElse(0L);
+    }
+
+    /** Returns how much of an upload is there already, in bytes, if it exists. */
+    public Optional<Long> upload(String reference) {
         StatusRequest request = StatusRequest.newBuilder().setRef(reference).build();
         return Containerd.found(() -> containerd.content().status(request))
-                .map(answer -> answer.getStatus().getOffset())
-                .orElse(0L);
+                .map(answer -> answer.getStatus().getOffset());
     }
 
     /**

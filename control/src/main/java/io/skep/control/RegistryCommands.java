@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 /** The command that changes the cluster's registry: whether there is one, and what its names stand for. */
 final class RegistryCommands {
     private static final int IMAGES_MAX = 20_000;
+    private static final int ENTRY_BYTES_MAX = 80 << 10;
     private static final int KEEP_DAYS_MAX = 36_500;
     private static final int NAME_LENGTH_MAX = 400;
     private static final int PORT_MAX = 65_535;
@@ -96,7 +97,27 @@ final class RegistryCommands {
                         "the registry has " + IMAGES_MAX + " tags and manifests already: remove some with"
                                 + " \"skep registry rm\", or let it with \"skep registry up --keep DAYS\"");
             }
+            if (image.getSerializedSize() > ENTRY_BYTES_MAX) {
+                throw invalid("the entry of " + id + " is larger than " + ENTRY_BYTES_MAX
+                        + " bytes: push a manifest with fewer annotations or entries");
+            }
+            renewReplaced(transaction, image);
             transaction.put(Kind.REGISTRY_IMAGE, image);
+        }
+    }
+
+    /** Dates a manifest anew that loses a tag to another: {@link RegistryExpiry} counts its week from then. */
+    private static void renewReplaced(Transaction transaction, RegistryImage image) {
+        RegistryImage before = transaction.state().registryImages().get(image.getId());
+        if (before == null || before.getDigest().equals(image.getDigest())) {
+            return;
+        }
+        RegistryImage replaced = transaction
+                .state()
+                .registryImages()
+                .get(RegistryNames.of(RegistryNames.repository(image.getId()), before.getDigest()));
+        if (replaced != null) {
+            transaction.put(Kind.REGISTRY_IMAGE, replaced);
         }
     }
 

@@ -9,9 +9,11 @@ import io.skep.wire.Cluster;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
+import io.skep.wire.RegistryImages;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.TaskSpec;
+import io.skep.wire.UpdateRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -66,6 +68,26 @@ class RegistryExpiryTest {
     void whatLostItsTagGoesAfterAWeek() {
         assertThat(RegistryExpiry.of(state(0), PUSHED.plus(Duration.ofDays(6)))).isEmpty();
         assertThat(RegistryExpiry.of(state(0), PUSHED.plus(Duration.ofDays(8)))).containsExactly("app@" + digest(1));
+    }
+
+    @Test
+    void theWeekCountsFromTheLossOfTheTag() {
+        Instant overwritten = PUSHED.plus(Duration.ofDays(30));
+        Transaction transaction = new Transaction(state(0), overwritten);
+        new RegistryCommands()
+                .update(
+                        transaction,
+                        UpdateRegistry.newBuilder()
+                                .setPut(RegistryImages.newBuilder()
+                                        .addImages(image("app@" + digest(6), 6))
+                                        .addImages(image("app:1", 6)))
+                                .build());
+        ClusterState state = transaction.commit();
+
+        assertThat(RegistryExpiry.of(state, overwritten.plus(Duration.ofDays(6))))
+                .containsExactly("app@" + digest(1));
+        assertThat(RegistryExpiry.of(state, overwritten.plus(Duration.ofDays(8))))
+                .containsExactly("app@" + digest(1), "app@" + digest(2), "app@" + digest(3), "app@" + digest(4));
     }
 
     @Test

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -13,6 +16,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Images that nodes have from each other. */
 @ExtendWith(Evidence.class)
 class ClusterImagesTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+
     private final Lab lab = new Lab("imgs", "10.87.4");
 
     @AfterEach
@@ -35,7 +40,7 @@ class ClusterImagesTest {
         }
         try (Registry registry = new Registry(lab)) {
             for (int i = 1; i <= 3; i++) {
-                lab.host(i).startWithContainers("--insecure-registry", registry.address());
+                lab.host(i).startWithContainers("--insecure-registry", lab.net() + ".0/24");
             }
             Host manager = lab.host(1);
             swarm.init(manager);
@@ -65,7 +70,78 @@ class ClusterImagesTest {
             assertThat(manager.docker("service", "logs", "--raw", "built").lines())
                     .containsExactly("made here", "made here", "made here");
             aBoardOfAnotherPlatformBuildsForIt(swarm, manager, registry);
+            aPrivateImageIsPassedOnOnlyWithItsCredentials(manager);
+            tagsComeFromManagersFirst(manager, image);
         }
+    }
+
+    private void aPrivateImageIsPassedOnOnlyWithItsCredentials(Host manager) throws Exception {
+        String config = "--config=" + lab.state().resolve("login");
+        String pinned;
+        try (Registry registry = Registry.withPassword(lab)) {
+            String name = registry.address() + "/secret:1";
+            Await.untilEquals(
+                    "the exit status of the login",
+                    PATIENCE,
+                    0,
+                    () -> manager.docker(config, "login", "-u", "bee", "-p", "honey", registry.address())
+                            .status());
+            manager.docker("tag", "built", name).expect();
+            manager.docker(config, "push", name).expect();
+            manager.docker("rmi", name).expect();
+            manager.docker(config, "pull", name).expect();
+            pinned =
+                    manager.docker("inspect", "-f", "{{range .RepoDigests}}{{println .}}{{end}}", name).lines().stream()
+                            .filter(each -> each.startsWith(registry.address()))
+                            .findFirst()
+                            .orElseThrow();
+        }
+        // The registry is gone, so the manager alone decides.
+        assertThat(runOnce(manager, lab.host(2), config, pinned)).contains("Rejected", "No such image");
+        assertThat(runOnce(manager, lab.host(2), config, "--with-registry-auth", pinned))
+                .startsWith("Complete");
+    }
+
+    /** @param other an image without the file that the task reads */
+    private void tagsComeFromManagersFirst(Host manager, String other) {
+        String config = "--config=" + lab.state().resolve("login");
+        Host worker = lab.host(2);
+        String id = manager.docker("image", "inspect", "-f", "{{.Id}}", "built").expect();
+        worker.docker("pull", other).expect();
+        worker.docker("tag", other, "built").expect();
+        assertThat(runOnce(manager, manager, config, "built")).startsWith("Complete");
+        assertThat(runOnce(manager, lab.host(3), config, "built")).startsWith("Complete");
+
+        worker.docker("tag", id, "first").expect();
+        worker.docker("tag", id, "second").expect();
+        assertThat(runOnce(manager, manager, config, "first")).startsWith("Complete");
+        manager.skep("access", "enable").expect();
+        assertThat(runOnce(manager, manager, config, "second")).contains("Rejected", "No such image");
+        manager.docker("node", "update", "--label-add", "io.skep.registry=push", worker.name())
+                .expect();
+        assertThat(runOnce(manager, manager, config, "second")).startsWith("Complete");
+    }
+
+    /** Runs a task on one node that reads the file of the built image, and returns how it ended. */
+    private String runOnce(Host manager, Host node, String config, String... flagsAndImage) {
+        List<String> command = new ArrayList<>(List.of(
+                config,
+                "service",
+                "create",
+                "--detach",
+                "--no-resolve-image",
+                "--restart-condition=none",
+                "--network=host",
+                "--constraint=node.hostname==" + node.name()));
+        command.addAll(List.of(flagsAndImage));
+        command.addAll(List.of("cat", "/word"));
+        String service = manager.docker(command.toArray(String[]::new)).lines().getFirst();
+        Supplier<String> state =
+                () -> manager.docker("service", "ps", "--no-trunc", "--format={{.CurrentState}} {{.Error}}", service)
+                        .expect();
+        Await.until(
+                "the task has ended", PATIENCE, () -> state.get().matches("(?s)(Complete|Rejected|Failed).*"), state);
+        return state.get();
     }
 
     /** The board says that it is another one; what runs there are programs of this machine all the same. */

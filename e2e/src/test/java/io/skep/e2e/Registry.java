@@ -13,16 +13,29 @@ final class Registry implements AutoCloseable {
     private final Process process;
 
     Registry(Lab lab) throws IOException {
-        address = lab.net() + ".254:" + PORT;
+        this(lab, "registry", PORT, "");
+    }
+
+    /** Returns a registry for the user bee with the password honey. */
+    static Registry withPassword(Lab lab) throws IOException {
+        Path passwords = Files.writeString(
+                Files.createDirectories(lab.state()).resolve("passwords"),
+                "bee:$2b$04$mglV7GJCBct.ds.4URQLhO3YZQHQWhS.evhtKoXq4dtXMY/KgC8T.\n");
+        return new Registry(lab, "private", PORT + 1, "auth: {htpasswd: {realm: hive, path: " + passwords + "}}\n");
+    }
+
+    private Registry(Lab lab, String name, int port, String more) throws IOException {
+        address = lab.net() + ".254:" + port;
         Files.createDirectories(lab.state());
-        Path file = lab.state().resolve("registry.yml");
+        Path file = lab.state().resolve(name + ".yml");
         Files.writeString(
                 file,
                 "version: 0.1\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: \"%s\"}\n"
-                        .formatted(lab.state().resolve("registry"), address));
+                                .formatted(lab.state().resolve(name), address)
+                        + more);
         process = new ProcessBuilder("docker-registry", "serve", file.toString())
                 .redirectErrorStream(true)
-                .redirectOutput(lab.state().resolve("registry.log").toFile())
+                .redirectOutput(lab.state().resolve(name + ".log").toFile())
                 .start();
     }
 

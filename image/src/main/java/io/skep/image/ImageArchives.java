@@ -14,6 +14,7 @@ import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.Json;
 import io.skep.image.oci.Platform;
 import io.skep.image.oci.Reference;
+import io.skep.image.oci.Repository;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -50,6 +52,10 @@ final class ImageArchives {
     private static final int FILES_MAX = 20_000;
     private static final int LINKS_MAX = 8;
     private static final int INDEX_DEPTH_MAX = 3;
+
+    /** Marks an entry of index.json that is a signature or the like of another entry, and no image. */
+    private static final String REFERRER_ANNOTATION = "io.containerd.manifest.subject";
+
     private static final String SHA256 = "sha256:";
 
     private final ImageStore store;
@@ -112,7 +118,7 @@ final class ImageArchives {
             variants.add(ImageStore.forPlatform(found, asked, platform));
         }
         // One of several is written as itself: an index that promises more than is there would be refused elsewhere.
-        ContentDescriptor target = isWhole(found, variants.size())
+        ContentDescriptor target = isWhole(found, variants.size(), platforms.isEmpty())
                 ? found.target()
                 : variants.iterator().next().manifest();
         Chosen before = byTarget.get(target.digest());
@@ -121,9 +127,16 @@ final class ImageArchives {
         byTarget.put(target.digest(), new Chosen(found, names, target, List.copyOf(variants)));
     }
 
-    private boolean isWhole(Found found, int chosen) {
+    private boolean isWhole(Found found, int chosen, boolean everyPlatform) {
         if (store.document(found.target()).orElse(null) instanceof ImageDocument.Index index) {
-            return chosen > 1 || index.manifests().size() == 1;
+            long images = index.manifests().stream()
+                    .filter(each -> !Attestations.is(each))
+                    .count();
+            // Only the index connects an attestation with its image.
+            return chosen > 1
+                    || images == 1
+                    || (everyPlatform
+                            && !Attestations.below(store, found.target()).isEmpty());
         }
         return found.target().digest().equals(found.variant().manifest().digest());
     }
@@ -134,6 +147,9 @@ final class ImageArchives {
         for (Chosen image : images) {
             if (store.document(image.target()).orElse(null) instanceof ImageDocument.Index) {
                 layout.content(image.target());
+                for (ContentDescriptor each : Attestations.below(store, image.target())) {
+                    layout.content(each);
+                }
             }
             for (Variant variant : image.variants()) {
                 layout.image(variant.manifest(), variant.document(), image.names());
@@ -163,6 +179,9 @@ final class ImageArchives {
         }
         ImageLayout layout = new ImageLayout(store.contents(), out);
         layout.content(target);
+        for (ContentDescriptor each : Attestations.below(store, target)) {
+            layout.content(each);
+        }
         for (Variant each : variants) {
             layout.image(each.manifest(), each.document(), names);
         }
@@ -316,6 +335,9 @@ final class ImageArchives {
         List<Platform> wanted = platforms.stream().map(ImageStore::platform).toList();
         List<String> loaded = new ArrayList<>();
         for (ContentDescriptor image : index.manifests()) {
+            if (Attestations.is(image) || image.annotations().containsKey(REFERRER_ANNOTATION)) {
+                continue;
+            }
             ContentDescriptor target = new ContentDescriptor(image.mediaType(), image.digest(), image.size());
             List<ContentDescriptor> configurations = new ArrayList<>();
             take(target, wanted, 0, lease, configurations);
@@ -334,34 +356,60 @@ final class ImageArchives {
      * Takes in an image that is among the contents, from the inside out.
      *
      * @param configurations gets those of the images that were taken
+     * @return whether it was taken
      */
-    private void take(
+    private boolean take(
             ContentDescriptor target,
             List<Platform> wanted,
             int depth,
             Lease lease,
             List<ContentDescriptor> configurations)
             throws IOException, InterruptedException {
-        if (ImageStore.isAttestation(target) || depth > INDEX_DEPTH_MAX || !isThere(target, lease)) {
-            return;
+        if (depth > INDEX_DEPTH_MAX || !isThere(target, lease)) {
+            return false;
         }
         byte[] bytes = store.contents().read(target.digest(), ImageDocument.BYTES_MAX);
         ImageDocument document = ImageDocument.parse(target.mediaType(), bytes);
+        Set<String> taken = new HashSet<>();
         switch (document) {
             case ImageDocument.Index index -> {
                 for (ContentDescriptor each : index.manifests()) {
-                    take(each, wanted, depth + 1, lease, configurations);
+                    if (!Attestations.is(each) && take(each, wanted, depth + 1, lease, configurations)) {
+                        taken.add(each.digest());
+                    }
+                }
+                for (ContentDescriptor each : index.manifests()) {
+                    if (Attestations.is(each)
+                            && (wanted.isEmpty() || taken.contains(Attestations.subject(each)))
+                            && takeAttestation(each, lease)) {
+                        taken.add(each.digest());
+                    }
                 }
             }
             case ImageDocument.Manifest manifest -> {
-                if (take(manifest, wanted, lease)) {
-                    configurations.add(manifest.config());
-                } else {
-                    return;
+                if (!take(manifest, wanted, lease)) {
+                    return false;
                 }
+                configurations.add(manifest.config());
+                manifest.children().forEach(each -> taken.add(each.digest()));
             }
         }
-        store.store(target, bytes, document, lease);
+        // A manifest that was left out must not be kept: its layers are not.
+        store.store(
+                target,
+                bytes,
+                ImageStore.references(document.children(), each -> taken.contains(each.digest())),
+                lease);
+        return true;
+    }
+
+    private boolean takeAttestation(ContentDescriptor entry, Lease lease) throws IOException, InterruptedException {
+        Optional<Repository.Document> manifest = store.stored(new Repository.Head(entry.mediaType(), entry.digest()));
+        if (manifest.isEmpty() || Attestations.blobs(store, entry).isEmpty()) {
+            return false;
+        }
+        Attestations.store(store, manifest.get(), lease);
+        return true;
     }
 
     private boolean isThere(ContentDescriptor content, Lease lease) {

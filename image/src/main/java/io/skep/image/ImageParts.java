@@ -36,8 +36,9 @@ public final class ImageParts {
      * A part of an image.
      *
      * @param named when the image got its name here
+     * @param fingerprint of the credentials that a pull needs to get it; empty for none
      */
-    public record Part(ContentDescriptor content, Instant named, Bytes bytes) {}
+    public record Part(ContentDescriptor content, Instant named, String fingerprint, Bytes bytes) {}
 
     private static Reference reference(String image) {
         try {
@@ -69,17 +70,18 @@ public final class ImageParts {
         if (digest.isEmpty()) {
             return store.name(name.canonical())
                     .filter(each -> store.document(each.target()).isPresent())
-                    .map(each -> stored(each.target(), each.updated()));
+                    .map(each -> stored(name, each.target(), each.updated()));
         }
         if (!Reference.isDigest(digest)) {
             throw EngineException.invalid("\"" + digest + "\" is no digest");
         }
-        Optional<Document> fresh = recent.find(name, digest);
+        Optional<RecentDocuments.Recent> fresh = recent.find(name, digest);
         if (fresh.isPresent()) {
-            Document document = fresh.get();
+            Document document = fresh.get().document();
             return Optional.of(new Part(
                     document.descriptor(),
                     Instant.EPOCH,
+                    fresh.get().fingerprint(),
                     (out, offset) ->
                             document.bytes().substring(Math.toIntExact(offset)).writeTo(out)));
         }
@@ -91,28 +93,35 @@ public final class ImageParts {
                 && registry.size(name.path(), digest).isPresent();
         if (inRegistry || ImagePush.isOf(info.get(), name)) {
             String mediaType = inRegistry ? registry.mediaType(name.path(), digest) : "";
-            return Optional.of(
-                    stored(new ContentDescriptor(mediaType, digest, info.get().getSize()), Instant.EPOCH));
+            return Optional.of(stored(
+                    name, new ContentDescriptor(mediaType, digest, info.get().getSize()), Instant.EPOCH));
         }
         return named(name)
                 .flatMap(each -> parts(each.target()))
                 .filter(each -> each.digest().equals(digest))
                 .findFirst()
-                .map(each -> stored(each, Instant.EPOCH));
+                .map(each -> stored(name, each, Instant.EPOCH));
     }
 
     private Stream<ContentDescriptor> parts(ContentDescriptor target) {
         List<Variant> variants = store.variants(target);
         return Stream.concat(
-                Stream.of(target),
+                Stream.concat(Stream.of(target), Attestations.below(store, target).stream()),
                 variants.stream()
                         .flatMap(each -> Stream.concat(
                                 Stream.of(each.manifest(), each.document().config()),
                                 each.document().layers().stream())));
     }
 
-    private Part stored(ContentDescriptor content, Instant named) {
+    private Part stored(Reference name, ContentDescriptor content, Instant named) {
+        String fingerprint = store.contents()
+                .info(content.digest())
+                .map(info -> PrivateContent.fingerprint(info, name))
+                .orElse("");
         return new Part(
-                content, named, (out, offset) -> store.contents().copy(content.digest(), offset, content.size(), out));
+                content,
+                named,
+                fingerprint,
+                (out, offset) -> store.contents().copy(content.digest(), offset, content.size(), out));
     }
 }

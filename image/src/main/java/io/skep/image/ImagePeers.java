@@ -10,7 +10,7 @@ import java.util.Optional;
 @FunctionalInterface
 public interface ImagePeers {
     /** Of an engine that is alone. */
-    ImagePeers NONE = image -> (content, offset) -> Optional.empty();
+    ImagePeers NONE = image -> (content, offset, fingerprint) -> Optional.empty();
 
     /**
      * Begins to ask for one image; nothing is sent yet.
@@ -27,9 +27,10 @@ public interface ImagePeers {
          *
          * @param digest of the part, or empty for what the name of the image stands for
          * @param offset of the first byte that is wanted
+         * @param fingerprint of the credentials of the pull; empty for none
          * @return nothing when nobody can be asked
          */
-        Optional<Answer> read(String digest, long offset) throws InterruptedException;
+        Optional<Answer> read(String digest, long offset, String fingerprint) throws InterruptedException;
 
         @Override
         default void close() {}
@@ -44,6 +45,12 @@ public interface ImagePeers {
 
         /** Returns when the image got its name there. */
         Instant named();
+
+        /** Whether it was fetched with the credentials of this pull, and must not be passed on without them. */
+        boolean isPrivate();
+
+        /** Whether it is a worker's image for a manager, which must not replace one that the manager has. */
+        boolean isFallback();
 
         InputStream in();
 

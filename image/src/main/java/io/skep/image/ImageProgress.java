@@ -1,5 +1,7 @@
 package io.skep.image;
 
+import io.skep.image.oci.ContentDescriptor;
+
 /** What is told of an image action while it is under way. */
 public sealed interface ImageProgress {
     /**
@@ -21,6 +23,9 @@ public sealed interface ImageProgress {
 
     /** An image was built. */
     record Built(String id) implements ImageProgress {}
+
+    /** Some contents of an index are not here, so one of its images was pushed in its place. */
+    record PushedInsteadOfIndex(ContentDescriptor index, ContentDescriptor manifest) implements ImageProgress {}
 
     /** A tag was sent to its registry. */
     record Pushed(String tag, String digest, long size) implements ImageProgress {}

@@ -28,6 +28,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Brings an image from its registry, or from other nodes: resolve the name, choose the platform, fetch what is missing,
@@ -39,6 +41,7 @@ import java.util.stream.Stream;
  * second then finds everything; interrupting the thread ends a pull.
  */
 final class ImagePull {
+    private static final Logger LOG = LoggerFactory.getLogger(ImagePull.class);
     private static final Duration PROGRESS_PAUSE = Duration.ofMillis(100);
     private static final int SHORT_ID_LENGTH = 12;
     private static final int INDEX_DEPTH_MAX = 3;
@@ -81,7 +84,7 @@ final class ImagePull {
             throws InterruptedException {
         ReentrantLock lock = locks.get(Math.floorMod(name.canonical().hashCode(), LOCKS));
         lock.lockInterruptibly();
-        try (SharedImage image = share(name, asked, credentials)) {
+        try (SharedImage image = share(name, credentials, false, peers.ask(asked))) {
             return pullAlone(image, name, platform, progress);
         } catch (RegistryException e) {
             throw refusal(name, e);
@@ -93,8 +96,9 @@ final class ImagePull {
     }
 
     /** Finds an image of which parts can be fetched then; whoever asks closes it. */
-    RemoteImage open(Reference name, String asked, Credentials credentials) throws IOException, InterruptedException {
-        SharedImage image = share(name, asked, credentials);
+    RemoteImage open(Reference name, String asked, Credentials credentials, boolean insecure)
+            throws IOException, InterruptedException {
+        SharedImage image = share(name, credentials, insecure, peers.ask(asked));
         try {
             return new RemoteImage(
                     store, transfers, image, plan(image, name, "").manifest());
@@ -105,8 +109,19 @@ final class ImagePull {
     }
 
     /** Returns an image as other nodes and its registry have it; nothing is asked yet. */
-    private SharedImage share(Reference name, String asked, Credentials credentials) {
-        return new SharedImage(name, registries.forPull(name, credentials), peers.ask(asked), store, recent);
+    private SharedImage share(Reference name, Credentials credentials, boolean insecure, ImagePeers.Asking others) {
+        return new SharedImage(
+                registries.forPull(name, credentials, insecure),
+                () -> registries.forPull(name, Credentials.NONE, insecure),
+                credentials.fingerprint(name.repository()),
+                others,
+                store,
+                recent);
+    }
+
+    /** Returns an image as its registry alone has it; nothing is asked yet. */
+    SharedImage inRegistry(Reference name, Credentials credentials) {
+        return share(name, credentials, false, ImagePeers.NONE.ask(name.canonical()));
     }
 
     /** Says it as Docker does. */
@@ -170,7 +185,7 @@ final class ImagePull {
         boolean any = platform.isEmpty();
         Platform wanted = any ? Platform.host() : ImageStore.platform(platform);
         List<Document> documents = new ArrayList<>();
-        Document document = repository.document(name.version());
+        Document document = repository.resolve();
         while (true) {
             documents.add(document);
             switch (document.read()) {
@@ -184,7 +199,7 @@ final class ImagePull {
                     ContentDescriptor chosen = choose(index, wanted, any)
                             .orElseThrow(() -> EngineException.notFound(
                                     "no matching manifest for " + wanted + " in the manifest list entries"));
-                    document = repository.document(chosen.digest());
+                    document = repository.child(chosen);
                 }
             }
         }
@@ -192,7 +207,7 @@ final class ImagePull {
 
     private static Optional<ContentDescriptor> choose(ImageDocument.Index index, Platform wanted, boolean emulate) {
         List<ContentDescriptor> images = index.manifests().stream()
-                .filter(each -> !ImageStore.isAttestation(each))
+                .filter(each -> !Attestations.is(each))
                 .toList();
         Optional<ContentDescriptor> best = images.stream()
                 .filter(each -> distance(each, wanted, emulate) != Platform.UNUSABLE)
@@ -237,8 +252,7 @@ final class ImagePull {
                         }
                     }));
                 }
-                transfers.fetch(
-                        repository, configuration, ImagePush.source(repository.name()), lease, at -> {}, text -> {});
+                fetchQuietly(repository, configuration, lease);
                 ImageConfig config =
                         ImageConfig.parse(store.contents().read(configuration.digest(), ImageConfig.BYTES_MAX));
                 requireSameLayers(layers, config);
@@ -256,10 +270,43 @@ final class ImagePull {
             }
         }
         // From the inside out: what is there has all its parts.
+        String image = plan.documents().getLast().descriptor().digest();
         for (Document document : plan.documents().reversed()) {
-            store.store(document.descriptor(), document.bytes().toByteArray(), document.read(), lease);
+            ImageDocument read = document.read();
+            for (ContentDescriptor entry : read.children()) {
+                if (Attestations.is(entry) && Attestations.subject(entry).equals(image)) {
+                    fetchAttestation(repository, entry, lease);
+                }
+            }
+            store.store(document.descriptor(), document.bytes().toByteArray(), read, lease);
+            repository.recordAccess(document.descriptor().digest());
         }
         return fresh;
+    }
+
+    private void fetchQuietly(SharedImage repository, ContentDescriptor blob, Lease lease)
+            throws IOException, InterruptedException {
+        transfers.fetch(repository, blob, repository.labels(), lease, at -> {}, text -> {});
+        repository.recordAccess(blob.digest());
+    }
+
+    /** An image runs without its attestations, so one that cannot be fetched does not fail the pull. */
+    private void fetchAttestation(SharedImage repository, ContentDescriptor entry, Lease lease)
+            throws InterruptedException {
+        try {
+            Document manifest = repository.child(entry);
+            for (ContentDescriptor blob : Attestations.blobs(manifest)) {
+                fetchQuietly(repository, blob, lease);
+            }
+            Attestations.store(store, manifest, lease);
+            repository.recordAccess(entry.digest());
+        } catch (IOException e) {
+            LOG.info(
+                    "failed to fetch attestation {} of {}: {}",
+                    entry.digest(),
+                    repository.name().familiar(),
+                    e.getMessage());
+        }
     }
 
     static void requireSameLayers(List<ContentDescriptor> layers, ImageConfig config) throws IOException {
@@ -276,10 +323,11 @@ final class ImagePull {
         boolean fetched = transfers.fetch(
                 repository,
                 layer,
-                ImagePush.source(repository.name()),
+                repository.labels(),
                 lease,
                 now(id, "Downloading", layer.size(), progress),
                 text -> progress.accept(new ImageProgress.Status(id, text)));
+        repository.recordAccess(layer.digest());
         ImagePush.remember(store, repository.name(), layer);
         if (fetched) {
             progress.accept(new ImageProgress.Status(id, "Verifying Checksum"));

@@ -3,12 +3,12 @@ package io.skep.image;
 import io.skep.common.EngineException;
 import io.skep.containerd.content.Info;
 import io.skep.image.ImageStore.Found;
-import io.skep.image.ImageStore.Variant;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.Credentials;
 import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.Reference;
 import io.skep.image.oci.Registries;
+import io.skep.image.oci.RegistryDocument;
 import io.skep.image.oci.RegistryException;
 import io.skep.image.oci.RegistryException.Kind;
 import io.skep.image.oci.Repository;
@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -31,10 +32,11 @@ import java.util.function.LongConsumer;
 /**
  * Sends an image to a registry: what the registry has not yet, from the layers up to the name.
  *
- * <p>An index is sent as a whole when all its images are here, as it was when it was loaded or pulled for every
- * platform; else only the image for one platform can be sent.
+ * <p>An index is sent as a whole when all its images and attestations are here, as it was when it was loaded or pulled
+ * for every platform; else only the image for one platform can be sent.
  */
 final class ImagePush {
+    private static final int INDEX_DEPTH_MAX = 3;
     private static final String SOURCE_LABEL = "containerd.io/distribution.source.";
 
     private final ImageStore store;
@@ -45,23 +47,29 @@ final class ImagePush {
         this.registries = registries;
     }
 
-    /** What is sent under a name. */
+    /**
+     * What is sent under a name.
+     *
+     * @param manifests those below the target, each after what it refers to
+     */
     private record Cargo(
-            ContentDescriptor target, List<ImageDocument.Manifest> images, List<ContentDescriptor> manifests) {}
+            ContentDescriptor target,
+            Set<ContentDescriptor> layers,
+            Set<ContentDescriptor> configurations,
+            List<ContentDescriptor> manifests) {}
 
     void push(Reference name, String platform, Credentials credentials, Consumer<ImageProgress> progress)
             throws InterruptedException {
         Found found = store.search(name.canonical())
                 .orElseThrow(() -> EngineException.notFound("tag does not exist: " + name.familiar()));
-        Cargo cargo = cargo(found, name, platform);
+        Optional<Cargo> whole = platform.isEmpty() ? cargo(found.target()) : Optional.empty();
+        Cargo cargo = whole.or(() -> cargo(
+                        ImageStore.forPlatform(found, name.familiar(), platform).manifest()))
+                .orElseThrow(() -> EngineException.notFound("failed to push " + name.familiar()
+                        + ": some of its content is missing; pull or load the image again"));
         progress.accept(new ImageProgress.Status("", "The push refers to repository [" + name.repository() + "]"));
-        Repository repository = registries.forPush(name, credentials);
         try {
-            send(repository, cargo, progress);
-            for (ContentDescriptor manifest : cargo.manifests()) {
-                sendDocument(repository, manifest.digest(), manifest);
-            }
-            sendDocument(repository, name.version(), cargo.target());
+            send(registries.forPush(name, credentials, false), name.version(), cargo, progress);
         } catch (RegistryException e) {
             throw new EngineException(
                     e.kind() == Kind.NOT_FOUND ? EngineException.Kind.NOT_FOUND : EngineException.Kind.INTERNAL,
@@ -74,55 +82,74 @@ final class ImagePush {
         if (target.digest().equals(found.target().digest())) {
             store.name(name.withDigest(target.digest()).canonical(), target);
         }
+        if (platform.isEmpty() && whole.isEmpty()) {
+            progress.accept(new ImageProgress.PushedInsteadOfIndex(found.target(), target));
+        }
         progress.accept(new ImageProgress.Status(
                 "", name.version() + ": digest: " + target.digest() + " size: " + target.size()));
         progress.accept(new ImageProgress.Pushed(name.version(), target.digest(), target.size()));
     }
 
-    /** Sends an image that needs no name here. */
-    void publish(Reference name, ContentDescriptor manifest, Credentials credentials)
+    /** Sends a manifest or an index that needs no name here. */
+    void publish(Reference name, ContentDescriptor target, Credentials credentials, boolean insecure)
             throws IOException, InterruptedException {
-        if (!(store.document(manifest).orElse(null) instanceof ImageDocument.Manifest document)) {
-            throw new IOException("the manifest " + manifest.digest() + " is not there any more");
-        }
-        Repository repository = registries.forPush(name, credentials);
-        send(repository, new Cargo(manifest, List.of(document), List.of()), progress -> {});
-        sendDocument(repository, name.version(), manifest);
+        Cargo cargo =
+                cargo(target).orElseThrow(() -> new IOException("the image " + target.digest() + " is incomplete"));
+        send(registries.forPush(name, credentials, insecure), name.version(), cargo, progress -> {});
     }
 
-    private Cargo cargo(Found found, Reference name, String platform) {
-        if (platform.isEmpty() && store.document(found.target()).orElse(null) instanceof ImageDocument.Index index) {
-            List<ImageDocument.Manifest> images = new ArrayList<>();
-            for (ContentDescriptor each : index.manifests()) {
-                if (store.document(each).orElse(null) instanceof ImageDocument.Manifest manifest) {
-                    images.add(manifest);
+    /** Returns all that a manifest or an index is made of; nothing if some of it is not here. */
+    private Optional<Cargo> cargo(ContentDescriptor target) {
+        Cargo cargo = new Cargo(target, new LinkedHashSet<>(), new LinkedHashSet<>(), new ArrayList<>());
+        return Optional.of(cargo).filter(_ -> add(target, 0, cargo));
+    }
+
+    private boolean add(ContentDescriptor content, int depth, Cargo cargo) {
+        List<ContentDescriptor> blobs;
+        if (Attestations.is(content)) {
+            blobs = Attestations.blobs(store, content).orElse(List.of());
+        } else {
+            ImageDocument document = store.document(content).orElse(null);
+            if (document instanceof ImageDocument.Index index && depth < INDEX_DEPTH_MAX) {
+                for (ContentDescriptor entry : index.manifests()) {
+                    if (!add(entry, depth + 1, cargo)) {
+                        return false;
+                    }
+                    cargo.manifests().add(entry);
                 }
+                return true;
             }
-            if (images.size() == index.manifests().size()) {
-                return new Cargo(found.target(), images, index.manifests());
-            }
+            blobs = document instanceof ImageDocument.Manifest manifest ? manifest.children() : List.of();
         }
-        Variant variant = ImageStore.forPlatform(found, name.familiar(), platform);
-        return new Cargo(variant.manifest(), List.of(variant.document()), List.of());
+        if (blobs.isEmpty()) {
+            return false;
+        }
+        cargo.configurations().add(blobs.getFirst());
+        cargo.layers().addAll(blobs.subList(1, blobs.size()).reversed());
+        return true;
+    }
+
+    private void send(Repository repository, String version, Cargo cargo, Consumer<ImageProgress> progress)
+            throws IOException, InterruptedException {
+        sendBlobs(repository, cargo, progress);
+        for (ContentDescriptor manifest : cargo.manifests()) {
+            sendDocument(repository, manifest.digest(), manifest);
+        }
+        sendDocument(repository, version, cargo.target());
     }
 
     private void sendDocument(Repository repository, String version, ContentDescriptor content)
             throws IOException, InterruptedException {
-        ImageDocument document = store.document(content)
-                .orElseThrow(() -> new IOException("the manifest " + content.digest() + " is not there any more"));
         byte[] bytes = store.contents().read(content.digest(), ImageDocument.BYTES_MAX);
-        String type = content.mediaType().isEmpty() ? document.mediaType() : content.mediaType();
+        String type = content.mediaType().isEmpty()
+                ? RegistryDocument.parse("", bytes).mediaType()
+                : content.mediaType();
         repository.send(version, type, bytes);
     }
 
-    private void send(Repository repository, Cargo cargo, Consumer<ImageProgress> progress)
+    private void sendBlobs(Repository repository, Cargo cargo, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
-        Set<ContentDescriptor> layers = new LinkedHashSet<>();
-        Set<ContentDescriptor> configurations = new LinkedHashSet<>();
-        for (ImageDocument.Manifest image : cargo.images()) {
-            layers.addAll(image.layers().reversed());
-            configurations.add(image.config());
-        }
+        Set<ContentDescriptor> layers = cargo.layers();
         layers.forEach(layer -> progress.accept(new ImageProgress.Status(ImagePull.shortId(layer), "Preparing")));
         Semaphore slots = new Semaphore(registries.settings().uploadsMax());
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -148,7 +175,7 @@ final class ImagePush {
                 executor.shutdownNow();
             }
         }
-        for (ContentDescriptor configuration : configurations) {
+        for (ContentDescriptor configuration : cargo.configurations()) {
             if (!repository.has(configuration.digest())) {
                 repository.upload(
                         configuration.digest(),

@@ -1,5 +1,6 @@
 package io.skep.image;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -20,6 +21,7 @@ import io.skep.image.oci.ImageConfig;
 import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.Platform;
 import io.skep.image.oci.Reference;
+import io.skep.image.oci.Repository;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;
@@ -32,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -299,6 +302,21 @@ public final class ImageStore implements ImageSource {
         }
     }
 
+    /** Lets an index give up manifests and their attestations, and deletes those that nothing else needs. */
+    void release(ContentDescriptor index, List<String> manifests) {
+        List<ContentDescriptor> entries =
+                document(index).map(ImageDocument::children).orElse(List.of());
+        Map<String, String> labels = references(
+                entries,
+                each -> manifests.contains(Attestations.is(each) ? Attestations.subject(each) : each.digest()));
+        if (labels.isEmpty()) {
+            throw EngineException.invalid("cannot remove one platform of a nested index: remove the whole image");
+        }
+        labels.replaceAll((_, _) -> "");
+        contents.label(index.digest(), labels);
+        lease("release " + index.digest()).end(true);
+    }
+
     private void drop(String name, boolean collect) {
         DeleteImageRequest request =
                 DeleteImageRequest.newBuilder().setName(name).setSync(collect).build();
@@ -321,6 +339,22 @@ public final class ImageStore implements ImageSource {
             return Optional.of(read);
         } catch (IOException e) {
             LOG.warn("the manifest {} cannot be read: {}", content.digest(), e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the bytes of a manifest or an index, if it is stored here. */
+    Optional<Repository.Document> stored(Repository.Head head) {
+        try {
+            if (!contents.has(head.digest())) {
+                return Optional.empty();
+            }
+            byte[] bytes = contents.read(head.digest(), ImageDocument.BYTES_MAX);
+            return Optional.of(
+                    new Repository.Document(ContentDescriptor.of(head.mediaType(), bytes), ByteString.copyFrom(bytes)));
+        } catch (IOException e) {
+            // Collected at this moment, or a large blob that is no manifest.
+            LOG.debug("the stored manifest {} is not used: {}", head.digest(), e.getMessage());
             return Optional.empty();
         }
     }
@@ -357,7 +391,7 @@ public final class ImageStore implements ImageSource {
             case ImageDocument.Index index -> {
                 if (depth < INDEX_DEPTH_MAX) {
                     index.manifests().stream()
-                            .filter(each -> !isAttestation(each))
+                            .filter(each -> !Attestations.is(each))
                             .forEach(each -> collect(each, depth + 1, all));
                 }
             }
@@ -365,11 +399,6 @@ public final class ImageStore implements ImageSource {
                 // Not fetched, as it is for another platform.
             }
         }
-    }
-
-    /** Whether something in an index is no image, but says something of one. */
-    static boolean isAttestation(ContentDescriptor manifest) {
-        return "attestation-manifest".equals(manifest.annotations().get("vnd.docker.reference.type"));
     }
 
     private static Variant best(List<Variant> variants) {
@@ -593,12 +622,18 @@ public final class ImageStore implements ImageSource {
     /** Stores a manifest or an index, whose parts are there as far as they ever will be. */
     void store(ContentDescriptor content, byte[] bytes, ImageDocument document, Lease lease)
             throws IOException, InterruptedException {
+        store(content, bytes, references(document.children(), _ -> true), lease);
+    }
+
+    /** Returns the labels by which a content keeps some of its children. */
+    static Map<String, String> references(List<ContentDescriptor> children, Predicate<ContentDescriptor> kept) {
         Map<String, String> labels = new LinkedHashMap<>();
-        List<ContentDescriptor> children = document.children();
         for (int i = 0; i < children.size(); i++) {
-            labels.put(REFERS_TO_CONTENT + i, children.get(i).digest());
+            if (kept.test(children.get(i))) {
+                labels.put(REFERS_TO_CONTENT + i, children.get(i).digest());
+            }
         }
-        store(content, bytes, labels, lease);
+        return labels;
     }
 
     /** Stores a small content. */

@@ -16,6 +16,7 @@ import io.skep.engine.record.ImagePlatform;
 import io.skep.engine.record.ImagePruneReport;
 import io.skep.engine.record.ImageRootFs;
 import io.skep.engine.record.ImageSummary;
+import io.skep.engine.record.ManifestAttestationData;
 import io.skep.engine.record.ManifestImageData;
 import io.skep.engine.record.ManifestSize;
 import io.skep.engine.record.ManifestSummary;
@@ -246,7 +247,13 @@ public final class Images {
      * @param registryAuth what the client sent as X-Registry-Auth, or empty
      */
     public RemoteImage open(String name, String registryAuth) throws IOException, InterruptedException {
-        return pull.open(reference(name).orLatest(), name, credentials(registryAuth));
+        return open(name, registryAuth, false);
+    }
+
+    /** Finds an image; with {@code insecure}, as if its registry were in {@code insecure-registries}. */
+    public RemoteImage open(String name, String registryAuth, boolean insecure)
+            throws IOException, InterruptedException {
+        return pull.open(reference(name).orLatest(), name, credentials(registryAuth), insecure);
     }
 
     /**
@@ -281,7 +288,18 @@ public final class Images {
     /** Sends an image that has no name here to a registry. */
     public void publish(ContentDescriptor manifest, String name, String registryAuth)
             throws IOException, InterruptedException {
-        push.publish(reference(name).orLatest(), manifest, credentials(registryAuth));
+        publish(manifest, name, registryAuth, false);
+    }
+
+    /**
+     * Sends a manifest, or an index with its images and attestations, to a registry.
+     *
+     * @param name with a tag, or with the digest to push without a tag
+     * @param insecure whether the registry is treated as if it were in {@code insecure-registries}
+     */
+    public void publish(ContentDescriptor target, String name, String registryAuth, boolean insecure)
+            throws IOException, InterruptedException {
+        push.publish(reference(name).orLatest(), target, credentials(registryAuth), insecure);
     }
 
     /** Opens a connection with the proxies that are set for registries; nothing was sent on it yet. */
@@ -489,15 +507,14 @@ public final class Images {
     /** Asks the registry what a name stands for. */
     public Distribution distribution(String name, String registryAuth) throws InterruptedException {
         Reference reference = reference(name).orLatest();
-        Repository repository = registries.forPull(reference, credentials(registryAuth));
-        try {
-            Repository.Document document = repository.document(reference.version());
+        try (SharedImage repository = pull.inRegistry(reference, credentials(registryAuth))) {
+            Repository.Document document = repository.resolve();
             ContentDescriptor descriptor = document.descriptor();
             List<ImagePlatform> platforms = new ArrayList<>();
             switch (document.read()) {
                 case ImageDocument.Index index ->
                     index.manifests().stream()
-                            .filter(each -> !ImageStore.isAttestation(each))
+                            .filter(each -> !Attestations.is(each))
                             .flatMap(each -> each.platform().stream())
                             .forEach(each -> platforms.add(record(each)));
                 case ImageDocument.Manifest manifest -> {
@@ -536,6 +553,7 @@ public final class Images {
         List<Found> all = store.all();
         Predicate<Found> wanted = predicate(filter);
         Map<String, Integer> timesUsed = sharedSize ? timesUsed(all) : Map.of();
+        List<User> containers = users.users();
         List<ImageSummary> summaries = new ArrayList<>();
         for (Found found : all) {
             if (!wanted.test(found)) {
@@ -544,7 +562,7 @@ public final class Images {
             Variant variant = found.variant();
             List<Long> sizes = store.layerBytes(variant);
             ImageSummary.Builder summary = ImageSummary.newBuilder()
-                    .setContainers(-1)
+                    .setContainers(using(found.variants(), containers).size())
                     .setCreated(created(variant.config()).getEpochSecond())
                     .setId(found.id())
                     .putAllLabels(variant.config().config().getLabelsMap())
@@ -561,6 +579,13 @@ public final class Images {
         summaries.sort(
                 Comparator.comparingLong(ImageSummary::getCreated).reversed().thenComparing(ImageSummary::getId));
         return summaries;
+    }
+
+    private static List<User> using(List<Variant> variants, List<User> containers) {
+        return containers.stream()
+                .filter(each ->
+                        variants.stream().anyMatch(variant -> variant.id().equals(each.imageId())))
+                .toList();
     }
 
     /** Returns how many images there are, without looking at their layers. */
@@ -765,21 +790,32 @@ public final class Images {
     }
 
     private ManifestSummary manifest(ContentDescriptor descriptor) {
+        ManifestSummary.Builder summary =
+                ManifestSummary.newBuilder().setId(descriptor.digest()).setTarget(record(descriptor));
+        if (Attestations.is(descriptor)) {
+            Optional<List<ContentDescriptor>> blobs = Attestations.blobs(store, descriptor);
+            long size = blobs.map(all -> descriptor.size()
+                            + all.stream().mapToLong(ContentDescriptor::size).sum())
+                    .orElse(0L);
+            return summary.setKind("attestation")
+                    .setAvailable(blobs.isPresent())
+                    .setSize(ManifestSize.newBuilder().setContent(size).setTotal(size))
+                    .setAttestationData(
+                            ManifestAttestationData.newBuilder().setSubject(Attestations.subject(descriptor)))
+                    .build();
+        }
         List<Variant> variants = store.variants(descriptor);
-        boolean attestation = ImageStore.isAttestation(descriptor);
-        ManifestSummary.Builder summary = ManifestSummary.newBuilder()
-                .setId(descriptor.digest())
-                .setTarget(record(descriptor))
-                .setAvailable(!variants.isEmpty())
-                .setKind(attestation ? "attestation" : "image");
-        if (attestation || variants.isEmpty()) {
-            summary.setSize(ManifestSize.getDefaultInstance());
-            descriptor.platform().ifPresent(platform -> {
-                if (!attestation) {
-                    summary.setImageData(ManifestImageData.newBuilder().setPlatform(record(platform)));
-                }
-            });
-            return summary.build();
+        summary.setKind("image").setAvailable(!variants.isEmpty());
+        if (variants.isEmpty()) {
+            // Clients rely on ImageData for every manifest of this kind, also one without a platform.
+            return summary.setSize(ManifestSize.getDefaultInstance())
+                    .setImageData(ManifestImageData.newBuilder()
+                            .setPlatform(descriptor
+                                    .platform()
+                                    .map(Images::record)
+                                    .orElse(ImagePlatform.getDefaultInstance()))
+                            .setSize(UnpackedSize.getDefaultInstance()))
+                    .build();
         }
         Variant variant = variants.getFirst();
         long packed = descriptor.size()
@@ -861,10 +897,7 @@ public final class Images {
         List<ImageDeletion> done = new ArrayList<>();
         Optional<Named> given = named(found, name);
         String shortId = shortId(found.id());
-        List<User> needing = users.users().stream()
-                .filter(each -> found.variants().stream()
-                        .anyMatch(variant -> variant.id().equals(each.imageId())))
-                .toList();
+        List<User> needing = using(found.variants(), users.users());
         if (given.isPresent()) {
             List<Named> going = new ArrayList<>(List.of(given.get()));
             going.addAll(orphanedDigests(found, given.get()));
@@ -904,6 +937,35 @@ public final class Images {
         untag(found, found.names(), false, done);
         delete(found, found.names(), done);
         return done;
+    }
+
+    /** Removes some platforms of an image; the image keeps its names and its digest unless no platform is left. */
+    public synchronized List<ImageDeletion> removePlatforms(String name, List<String> platforms, boolean force) {
+        Found found = store.find(name);
+        List<Variant> going = platforms.stream()
+                .map(platform -> ImageStore.forPlatform(found, name, platform))
+                .distinct()
+                .toList();
+        String conflict = "conflict: unable to delete " + name;
+        if (!force) {
+            throw EngineException.conflict(
+                    conflict + " (must be forced) - the platform is removed from every tag of this image");
+        }
+        using(going, users.users()).stream().filter(User::running).findFirst().ifPresent(user -> {
+            throw EngineException.conflict(conflict + " (cannot be forced) - image is being used by running container "
+                    + shortId(user.containerId()));
+        });
+        if (going.size() == found.variants().size()) {
+            return remove(found.id(), true);
+        }
+        List<String> manifests =
+                going.stream().map(each -> each.manifest().digest()).toList();
+        store.release(found.target(), manifests);
+        going.forEach(each ->
+                tell("delete", each.id(), each.id(), each.config().config().getLabelsMap()));
+        return manifests.stream()
+                .map(each -> ImageDeletion.newBuilder().setDeleted(each).build())
+                .toList();
     }
 
     private static String shortId(String id) {

@@ -13,9 +13,12 @@ import java.util.Optional;
 final class RecentDocuments {
     private static final int COUNT_MAX = 32;
 
-    private final Map<String, Document> documents = new LinkedHashMap<>() {
+    /** @param fingerprint of the credentials that it needs; empty for none */
+    record Recent(Document document, String fingerprint) {}
+
+    private final Map<String, Recent> documents = new LinkedHashMap<>() {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Document> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<String, Recent> eldest) {
             return size() > COUNT_MAX;
         }
     };
@@ -24,11 +27,11 @@ final class RecentDocuments {
         return name.repository() + "@" + digest;
     }
 
-    synchronized void add(Reference name, Document document) {
-        documents.put(key(name, document.descriptor().digest()), document);
+    synchronized void add(Reference name, Document document, String fingerprint) {
+        documents.put(key(name, document.descriptor().digest()), new Recent(document, fingerprint));
     }
 
-    synchronized Optional<Document> find(Reference name, String digest) {
+    synchronized Optional<Recent> find(Reference name, String digest) {
         return Optional.ofNullable(documents.get(key(name, digest)));
     }
 }

@@ -143,9 +143,18 @@ public final class RegistryStore {
         return all().keySet().stream().anyMatch(key -> key.startsWith(repository + "@"));
     }
 
-    /** Begins an upload and returns its name. */
-    public String begin() {
-        return UUID.randomUUID().toString();
+    /** An upload to a repository. Its id means nothing in any other. */
+    public record Upload(String repository, String id) {
+        private String reference() {
+            return UPLOAD + id + "-" + repository;
+        }
+    }
+
+    /** Begins an upload. */
+    public Upload begin(String repository) throws IOException, InterruptedException {
+        Upload upload = new Upload(repository, UUID.randomUUID().toString());
+        var _ = append(upload, 0, InputStream.nullInputStream());
+        return upload;
     }
 
     private synchronized Lease uploads() {
@@ -159,9 +168,9 @@ public final class RegistryStore {
         return lease;
     }
 
-    /** Returns how much of an upload is there. */
-    public long uploaded(String upload) {
-        return contents.uploaded(UPLOAD + upload);
+    /** Returns how much of an upload is there; nothing if it is unknown, finished or aborted. */
+    public Optional<Long> uploaded(Upload upload) {
+        return contents.upload(upload.reference());
     }
 
     /**
@@ -169,9 +178,9 @@ public final class RegistryStore {
      *
      * @return where it ends
      */
-    public long append(String upload, long offset, InputStream in) throws IOException, InterruptedException {
+    public long append(Upload upload, long offset, InputStream in) throws IOException, InterruptedException {
         try {
-            return contents.append(UPLOAD + upload, offset, in, uploads());
+            return contents.append(upload.reference(), offset, in, uploads());
         } catch (IOException | RuntimeException e) {
             try {
                 abort(upload);
@@ -183,8 +192,8 @@ public final class RegistryStore {
         }
     }
 
-    public void abort(String upload) {
-        contents.abort(UPLOAD + upload);
+    public void abort(Upload upload) {
+        contents.abort(upload.reference());
     }
 
     /**
@@ -192,9 +201,9 @@ public final class RegistryStore {
      *
      * @throws IOException when it is not what the digest says
      */
-    public void finish(String upload, String repository, String digest) throws IOException, InterruptedException {
-        contents.commit(UPLOAD + upload, digest, uploads());
-        contents.label(digest, Map.of(OF_REPOSITORY + repository, "1"));
+    public void finish(Upload upload, String digest) throws IOException, InterruptedException {
+        contents.commit(upload.reference(), digest, uploads());
+        contents.label(digest, Map.of(OF_REPOSITORY + upload.repository(), "1"));
     }
 
     /** Lets a repository have what is in another one; returns whether it was there. */
@@ -259,8 +268,9 @@ public final class RegistryStore {
      *
      * @throws EngineException NOT_FOUND when one of them is not
      */
-    public Stored keep(String repository, String mediaType, byte[] bytes) throws IOException, InterruptedException {
-        return keep(repository, RegistryDocument.parse(mediaType, bytes), bytes, false);
+    public Stored keep(String repository, RegistryDocument document, byte[] bytes)
+            throws IOException, InterruptedException {
+        return keep(repository, document, bytes, false);
     }
 
     /** @param sparse whether an index is kept without its manifests */
@@ -364,6 +374,15 @@ public final class RegistryStore {
     /** Returns a repository outside, as anybody may read it; nothing is asked yet. */
     public Repository upstream(Reference name) {
         return registries.forPull(name, Credentials.NONE);
+    }
+
+    /** Returns a manifest of a registry outside. It is resolved with HEAD, and fetched only if there is no copy. */
+    public Repository.Document resolve(String repository, Repository upstream, String reference)
+            throws IOException, InterruptedException {
+        Optional<Repository.Document> copy = upstream.head(reference)
+                .filter(head -> size(repository, head.digest()).isPresent())
+                .flatMap(store::stored);
+        return copy.isPresent() ? copy.get() : upstream.document(reference);
     }
 
     /** Keeps a manifest of a registry outside with its layers, an index without its manifests. */

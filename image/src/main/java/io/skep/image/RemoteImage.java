@@ -45,7 +45,7 @@ public final class RemoteImage implements AutoCloseable {
      * @param lease keeps it
      */
     public void fetch(ContentDescriptor layer, Lease lease) throws IOException, InterruptedException {
-        var _ = transfers.fetch(image, layer, ImagePush.source(image.name()), lease, at -> {}, text -> {});
+        var _ = transfers.fetch(image, layer, image.labels(), lease, at -> {}, text -> {});
     }
 
     @Override

@@ -11,12 +11,20 @@ import io.skep.image.oci.RegistryException;
 import io.skep.image.oci.Repository;
 import io.skep.image.oci.Repository.Document;
 import io.skep.image.oci.Repository.Download;
+import io.skep.image.oci.Repository.Head;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +32,9 @@ import org.slf4j.LoggerFactory;
  * An image that other nodes and a registry have: what is named by its digest comes from a node if one has it, else from
  * the registry. What a tag stands for is the registry's word, and that of the nodes only where it has none. A registry
  * that lets only some have an image is heeded; Docker Hub alone says the same of what it does not know.
+ *
+ * <p>The registry is asked with HEAD first, and a manifest that is stored here or on another node is not fetched again:
+ * Docker Hub counts every GET of one.
  */
 final class SharedImage implements ContentSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SharedImage.class);
@@ -31,8 +42,13 @@ final class SharedImage implements ContentSource, AutoCloseable {
     /** From then on the registry is asked alone. */
     private static final int FAILURES_MAX = 2;
 
+    /** How long a registry is waited for before an image named by its digest is taken from other nodes. */
+    private static final Duration CHECK_PATIENCE = Duration.ofSeconds(3);
+
     private final Reference name;
     private final Repository repository;
+    private final Supplier<Repository> anonymous;
+    private final String fingerprint;
     private final Asking peers;
     private final ImageStore store;
     private final RecentDocuments recent;
@@ -40,87 +56,208 @@ final class SharedImage implements ContentSource, AutoCloseable {
     /** How often nodes began to send a content. */
     private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
 
-    SharedImage(Reference name, Repository repository, Asking peers, ImageStore store, RecentDocuments recent) {
-        this.name = name;
+    /** Whether the image needs the credentials; empty while neither the registry nor a node has said so. */
+    private volatile Optional<Boolean> isPrivate = Optional.empty();
+
+    /**
+     * Prepares the requests; nothing is sent yet.
+     *
+     * @param anonymous the same repository without credentials
+     * @param fingerprint of the credentials; empty for none
+     */
+    SharedImage(
+            Repository repository,
+            Supplier<Repository> anonymous,
+            String fingerprint,
+            Asking peers,
+            ImageStore store,
+            RecentDocuments recent) {
+        this.name = repository.name();
         this.repository = repository;
+        this.anonymous = anonymous;
+        this.fingerprint = fingerprint;
         this.peers = peers;
         this.store = store;
         this.recent = recent;
     }
 
     Reference name() {
-        return repository.name();
+        return name;
     }
 
-    /** Fetches a manifest or an index. */
-    Document document(String version) throws IOException, InterruptedException {
-        Document document = Reference.isDigest(version) ? byDigest(version) : byTag(version);
-        recent.add(name, document);
+    private String requiredFingerprint() {
+        return isPrivate.orElse(false) ? fingerprint : "";
+    }
+
+    /** Returns the labels of a blob that is fetched for this image. */
+    Map<String, String> labels() {
+        Map<String, String> labels = new HashMap<>(ImagePush.source(name));
+        if (isPrivate.orElse(false)) {
+            labels.putAll(PrivateContent.label(name, fingerprint));
+        }
+        return labels;
+    }
+
+    /** Records on a stored content whether it needs credentials, as that may have changed since it was fetched. */
+    void recordAccess(String digest) {
+        if (isPrivate.isPresent()
+                && store.contents()
+                        .info(digest)
+                        .filter(info -> !PrivateContent.fingerprint(info, name).equals(requiredFingerprint()))
+                        .isPresent()) {
+            store.contents().label(digest, PrivateContent.label(name, requiredFingerprint()));
+        }
+    }
+
+    /** Fetches the manifest or index that the name stands for. */
+    Document resolve() throws IOException, InterruptedException {
+        return remember(name.digest().isEmpty() ? byTag(name.tag()) : byDigest(name.digest()));
+    }
+
+    /** Fetches a manifest that an index lists. */
+    Document child(ContentDescriptor entry) throws IOException, InterruptedException {
+        return remember(known(new Head(entry.mediaType(), entry.digest())));
+    }
+
+    private Document remember(Document document) {
+        recent.add(name, document, requiredFingerprint());
         return document;
     }
 
-    private Document byDigest(String digest) throws IOException, InterruptedException {
-        Optional<Answer> answer = peers.read(digest, 0);
+    /** Returns a manifest that the registry has confirmed or an index lists: a stored one will do. */
+    private Document known(Head head) throws IOException, InterruptedException {
+        Optional<Document> here = recent.find(name, head.digest()).map(RecentDocuments.Recent::document);
+        if (here.isEmpty()) {
+            here = store.stored(head);
+        }
+        return here.isPresent() ? here.get() : fromPeersOrRegistry(head);
+    }
+
+    private Document fromPeersOrRegistry(Head head) throws IOException, InterruptedException {
+        Optional<Answer> answer = peers.read(head.digest(), 0, fingerprint);
         if (answer.isEmpty()) {
-            return repository.document(digest);
+            return fromRegistry(head.digest());
         }
         try (Answer found = answer.get()) {
             if (!found.isNowhere()) {
                 try {
-                    return read(found);
+                    return read(found, head.digest());
                 } catch (IOException e) {
-                    LOG.info("the manifest {} did not come from another node: {}", digest, e.getMessage());
+                    LOG.info("the manifest {} did not come from another node: {}", head.digest(), e.getMessage());
                 }
             }
-            Document document = repository.document(digest);
             // Before others have their turn.
-            recent.add(name, document);
-            return document;
+            return remember(fromRegistry(head.digest()));
+        }
+    }
+
+    private Document fromRegistry(String version) throws IOException, InterruptedException {
+        Document document = repository.document(version);
+        checkAccess(document.descriptor().digest());
+        return document;
+    }
+
+    /** Finds out whether an image that the registry has granted is private: users log in for public images too. */
+    private void checkAccess(String digest) throws InterruptedException {
+        if (isPrivate.isPresent()) {
+            return;
+        }
+        try {
+            isPrivate = Optional.of(
+                    repository.usedCredentials() && anonymous.get().head(digest).isEmpty());
+        } catch (IOException _) {
+            isPrivate = Optional.of(true);
+        }
+    }
+
+    private Document byDigest(String digest) throws IOException, InterruptedException {
+        FutureTask<Optional<Head>> check = new FutureTask<>(() -> repository.head(digest));
+        Thread.ofVirtual().name("registry-head").start(check);
+        Optional<Head> head;
+        try {
+            head = check.get(CHECK_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException _) {
+            return fromPeersOrRegistry(new Head("", digest));
+        } finally {
+            check.cancel(true);
+        }
+        if (head.isPresent()) {
+            checkAccess(digest);
+            return known(head.get());
+        }
+        try {
+            return fromRegistry(digest);
+        } catch (IOException e) {
+            return instead(e, digest);
         }
     }
 
     private Document byTag(String tag) throws IOException, InterruptedException {
         try {
-            return repository.document(tag);
-        } catch (IOException e) {
-            if (e instanceof RegistryException refused
-                    && refused.kind() == RegistryException.Kind.DENIED
-                    && !name.domain().equals(Reference.DEFAULT_DOMAIN)) {
-                throw e;
-            }
-            Optional<Answer> answer = peers.read("", 0);
-            if (answer.isPresent()) {
-                try (Answer found = answer.get()) {
-                    if (!found.isNowhere() && isNewerThanHere(found)) {
-                        LOG.info("{} comes from another node: {}", name.familiar(), e.getMessage());
-                        return read(found);
+            Optional<Head> head = repository.head(tag);
+            if (head.isPresent()) {
+                checkAccess(head.get().digest());
+                try {
+                    return known(head.get());
+                } catch (RegistryException e) {
+                    // Some registries announce a digest that they do not serve.
+                    if (e.kind() != RegistryException.Kind.NOT_FOUND) {
+                        throw e;
                     }
                 }
             }
-            throw e;
+            return fromRegistry(tag);
+        } catch (IOException e) {
+            return instead(e, "");
         }
+    }
+
+    /**
+     * Takes a manifest from another node after the registry has failed, unless it denied access.
+     *
+     * @param digest empty for what the tag stands for
+     */
+    private Document instead(IOException failure, String digest) throws IOException, InterruptedException {
+        if (failure instanceof RegistryException refused
+                && refused.kind() == RegistryException.Kind.DENIED
+                && !name.domain().equals(Reference.DEFAULT_DOMAIN)) {
+            throw failure;
+        }
+        Optional<Answer> answer = peers.read(digest, 0, fingerprint);
+        if (answer.isPresent()) {
+            try (Answer found = answer.get()) {
+                if (!found.isNowhere() && (!digest.isEmpty() || isNewerThanHere(found))) {
+                    LOG.info("{} comes from another node: {}", name.familiar(), failure.getMessage());
+                    return read(found, digest.isEmpty() ? found.content().digest() : digest);
+                }
+            }
+        }
+        throw failure;
     }
 
     private boolean isNewerThanHere(Answer found) {
         return store.name(name.canonical())
-                .map(here -> here.updated().isBefore(found.named())
+                .map(here -> (!found.isFallback() && here.updated().isBefore(found.named()))
                         || here.target().digest().equals(found.content().digest()))
                 .orElse(true);
     }
 
-    private static Document read(Answer found) throws IOException {
-        ContentDescriptor content = found.content();
+    private Document read(Answer found, String digest) throws IOException {
         byte[] bytes = found.in().readNBytes(ImageDocument.BYTES_MAX + 1);
-        if (bytes.length > ImageDocument.BYTES_MAX || !Digests.of(bytes).equals(content.digest())) {
-            throw new IOException("another node sent something else than " + content.digest());
+        if (bytes.length > ImageDocument.BYTES_MAX || !Digests.of(bytes).equals(digest)) {
+            throw new IOException("another node sent something else than " + digest);
         }
-        return new Document(content, ByteString.copyFrom(bytes));
+        if (found.isPrivate() && isPrivate.isEmpty()) {
+            isPrivate = Optional.of(true);
+        }
+        return new Document(ContentDescriptor.of(found.content().mediaType(), bytes), ByteString.copyFrom(bytes));
     }
 
     @Override
     public Download download(String digest, long offset) throws IOException, InterruptedException {
-        Optional<Answer> answer =
-                attempts.getOrDefault(digest, 0) < FAILURES_MAX ? peers.read(digest, offset) : Optional.empty();
+        Optional<Answer> answer = attempts.getOrDefault(digest, 0) < FAILURES_MAX
+                ? peers.read(digest, offset, fingerprint)
+                : Optional.empty();
         if (answer.isEmpty()) {
             return repository.download(digest, offset);
         }

@@ -20,8 +20,11 @@ import io.skep.engine.record.ImageInspect;
 import io.skep.engine.record.ImageSummary;
 import io.skep.image.ImageUsers.User;
 import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.Credentials;
+import io.skep.image.oci.Reference;
 import io.skep.image.oci.Registries;
 import io.skep.image.oci.RegistrySettings;
+import io.skep.image.oci.Repository;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -141,6 +144,8 @@ final class ImagesTest {
             case ImageProgress.Transfer transfer -> transfer.id() + ": " + transfer.text();
             case ImageProgress.Output output -> output.text();
             case ImageProgress.Built built -> built.id();
+            case ImageProgress.PushedInsteadOfIndex partial ->
+                "instead of " + partial.index().digest();
             case ImageProgress.Pushed pushed -> pushed.tag() + " " + pushed.digest();
         };
     }
@@ -175,6 +180,22 @@ final class ImagesTest {
                 .flatMap(each -> each.getRepoTagsList().stream())
                 .sorted()
                 .toList();
+    }
+
+    private String target(String name) {
+        return images.inspect(name, "", false).getTarget().getDigest();
+    }
+
+    private List<String> available(String name) {
+        return images.inspect(name, "", true).getManifestsList().stream()
+                .map(each -> each.getKind() + " " + each.getAvailable())
+                .toList();
+    }
+
+    private byte[] save(String name) throws IOException {
+        ByteArrayOutputStream saved = new ByteArrayOutputStream();
+        images.save(List.of(name), List.of(), saved);
+        return saved.toByteArray();
     }
 
     private List<String> actions() {
@@ -231,6 +252,100 @@ final class ImagesTest {
     }
 
     @Test
+    void anIndexWithAnAttestationSurvivesEveryOperation() throws Exception {
+        TestImages.Parts image = TestImages.image(TestImages.layer("attested", 10));
+        String name = registry.address + "/attested:1";
+        load(TestImages.layout(name, Map.of("amd64", image), true));
+        String digest = target(name);
+        assertThat(images.inspect(name, "", true)
+                        .getManifests(1)
+                        .getAttestationData()
+                        .getSubject())
+                .isEqualTo(Digests.of(TestImages.manifest(image)));
+
+        assertThat(push(name, "")).contains("1 " + digest);
+        images.remove(name, true);
+        pull(name);
+        byte[] saved = save(name);
+        images.remove(name, true);
+        load(saved);
+        store.lease("collect").end(true);
+        assertThat(available(name)).containsExactly("image true", "attestation true");
+        images.tag(name, registry.address + "/copy", "1");
+        assertThat(push(registry.address + "/copy", "1"))
+                .contains("1 " + digest)
+                .noneMatch(each -> each.startsWith("instead"));
+
+        String unpushed = registry.address + "/unpushed:1";
+        images.tag(name, unpushed, "");
+        OtherNodes others = new OtherNodes();
+        others.take(images.shared(), unpushed, "");
+        for (String part : store.contents().sizes().keySet()) {
+            others.take(images.shared(), unpushed, part);
+        }
+        images.remove(image.id(), true);
+        images = images(store, List.of(), others);
+        pull(unpushed);
+        assertThat(target(unpushed)).isEqualTo(digest);
+        assertThat(available(unpushed)).containsExactly("image true", "attestation true");
+    }
+
+    @Test
+    void anIndexThatLacksAPlatformIsPushedWithANotice() throws Exception {
+        Map<String, TestImages.Parts> both = new LinkedHashMap<>();
+        both.put("arm64", TestImages.image("arm64", "2026-01-02T03:04:05Z", Map.of(), TestImages.layer("arm", 10)));
+        both.put("amd64", TestImages.image(TestImages.layer("amd", 10)));
+        String name = registry.address + "/partial:1";
+        byte[] archive = TestImages.layout(name, both, true);
+        List<String> onlyAmd = List.of("image false", "attestation false", "image true", "attestation true");
+        load(archive);
+        String digest = target(name);
+
+        assertThatThrownBy(() -> images.removePlatforms(name, List.of("linux/arm64"), false))
+                .hasMessageContaining("must be forced");
+        images.removePlatforms(name, List.of("linux/arm64"), true);
+        assertThat(available(name)).isEqualTo(onlyAmd);
+        byte[] saved = save(name);
+        images.remove(name, true);
+        load(saved);
+        assertThat(target(name)).isEqualTo(digest);
+        assertThat(push(name, "")).contains("instead of " + digest);
+
+        images.remove(name, true);
+        images.load(new ByteArrayInputStream(archive), List.of("linux/amd64"), _ -> {});
+        store.lease("collect").end(true);
+        assertThat(available(name)).isEqualTo(onlyAmd);
+    }
+
+    @Test
+    void aStoredManifestIsNotFetchedAgain() throws Exception {
+        String name = registry.faulty + "/counted:1";
+        load(TestImages.layout(name, Map.of("amd64", TestImages.image(TestImages.layer("counted", 10))), true));
+        push(name, "");
+        String pinned = registry.faulty + "/counted@" + target(name);
+        images.remove(name, true);
+        pull(name);
+        images = images(store, List.of());
+        registry.requests.clear();
+
+        assertThat(pull(name)).contains("Status: Image is up to date for " + name);
+        pull(pinned);
+        assertThat(images.distribution(name, "").platforms()).hasSize(1);
+        assertThat(registry.requests)
+                .filteredOn(each -> !each.equals("GET /v2/"))
+                .hasSize(3)
+                .allMatch(each -> each.startsWith("HEAD"));
+
+        RegistryStore cache = images.registry();
+        Repository upstream = cache.upstream(Reference.parse(name));
+        cache.pull("cache/counted", upstream, cache.resolve("cache/counted", upstream, "1"));
+        registry.requests.clear();
+        assertThat(cache.resolve("cache/counted", upstream, "1").descriptor().digest())
+                .isEqualTo(target(name));
+        assertThat(registry.requests).containsExactly("HEAD /v2/counted/manifests/1");
+    }
+
+    @Test
     void whatOtherNodesHaveComesFromThem() throws Exception {
         TestImages.Parts image = TestImages.image(
                 TestImages.layer("one", 100), TestImages.layer("two", LARGE_BYTES), TestImages.layer("three", 100));
@@ -241,7 +356,7 @@ final class ImagesTest {
                 .map(ContentDescriptor::digest)
                 .toList();
         OtherNodes others = new OtherNodes();
-        for (String digest : List.of("", image.id(), layers.get(0), layers.get(1))) {
+        for (String digest : List.of(target(name), image.id(), layers.get(0), layers.get(1))) {
             others.take(images.shared(), name, digest);
         }
         assertThat(images.shared().hasAny(registry.faulty + "/hive/shared:2")).isTrue();
@@ -257,7 +372,7 @@ final class ImagesTest {
         assertThat(registry.requests)
                 .filteredOn(each -> !each.equals("GET /v2/"))
                 .containsExactlyInAnyOrder(
-                        "GET /v2/hive/shared/manifests/1",
+                        "HEAD /v2/hive/shared/manifests/1",
                         "GET /v2/hive/shared/blobs/" + layers.get(0),
                         "GET /v2/hive/shared/blobs/" + layers.get(2));
         assertThat(others.turns).containsExactly("+" + layers.get(2), "-" + layers.get(2));
@@ -466,6 +581,8 @@ final class ImagesTest {
         };
         assertThatThrownBy(() -> pull(name)).hasMessageContaining("filesystem layer verification failed for digest");
         assertThat(names()).isEmpty();
+        // The manifest that came a moment ago would not be fetched again.
+        images = images(store, List.of());
         registry.fault = (exchange, body) -> {
             if (!exchange.getRequestURI().getPath().contains("/manifests/")) {
                 return false;
@@ -674,7 +791,7 @@ final class ImagesTest {
         images = images(store, List.of("http://" + registry.faulty));
         pull("mirrored:1");
         assertThat(names()).containsExactly("mirrored:1");
-        assertThat(registry.requests).anyMatch(each -> each.startsWith("GET /v2/library/mirrored/manifests/1"));
+        assertThat(registry.requests).anyMatch(each -> each.startsWith("GET /v2/library/mirrored/manifests/"));
     }
 
     @Test
@@ -703,6 +820,27 @@ final class ImagesTest {
             assertThatThrownBy(() -> pull(name)).hasMessageContaining("no basic auth credentials");
             images.pull(name, "", header, each -> {});
             assertThat(names()).containsExactly(name);
+
+            // Other nodes are told that each part needs these credentials, and the registry is heeded for a digest.
+            String pinned = closed.address + "/secret@" + target(name);
+            OtherNodes others = new OtherNodes();
+            for (String part : store.contents().sizes().keySet()) {
+                others.take(images(store, List.of()).shared(), name, part);
+            }
+            assertThat(others.parts.values())
+                    .extracting(ImageParts.Part::fingerprint)
+                    .hasSize(3)
+                    .containsOnly(Credentials.parse(header).fingerprint(closed.address + "/secret"));
+            images.remove(name, false);
+            images = images(store, List.of(), others);
+            assertThatThrownBy(() -> pull(pinned)).hasMessageContaining("no basic auth credentials");
+
+            // Being logged in does not make a public image private.
+            String open = registry.address + "/open:1";
+            published(open, TestImages.image(TestImages.layer("o", 10)));
+            images.pull(open, "", header, each -> {});
+            assertThat(images.shared().find(open, "").orElseThrow().fingerprint())
+                    .isEmpty();
         }
     }
 }

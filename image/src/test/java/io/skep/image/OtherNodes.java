@@ -41,12 +41,13 @@ final class OtherNodes implements ImagePeers {
         return new Part(
                 part.content(),
                 part.named(),
+                part.fingerprint(),
                 (out, offset) -> out.write(bytes, Math.toIntExact(offset), bytes.length - Math.toIntExact(offset)));
     }
 
     @Override
     public Asking ask(String image) {
-        return (digest, offset) -> Optional.of(answer(digest, offset));
+        return (digest, offset, fingerprint) -> Optional.of(answer(digest, offset));
     }
 
     private static Part there(@Nullable Part part) {
@@ -75,6 +76,16 @@ final class OtherNodes implements ImagePeers {
             @Override
             public Instant named() {
                 return there(part).named();
+            }
+
+            @Override
+            public boolean isPrivate() {
+                return !there(part).fingerprint().isEmpty();
+            }
+
+            @Override
+            public boolean isFallback() {
+                return false;
             }
 
             @Override

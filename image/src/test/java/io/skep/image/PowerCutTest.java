@@ -108,9 +108,9 @@ final class PowerCutTest {
         Files.writeString(written.resolve("built"), "by a step");
         layers.commit("step", "built", build);
         byte[] blob = "pushed to the cluster registry".getBytes(StandardCharsets.UTF_8);
-        String upload = images.registry().begin();
+        RegistryStore.Upload upload = images.registry().begin("app");
         images.registry().append(upload, 0, new ByteArrayInputStream(blob));
-        images.registry().finish(upload, "app", Digests.of(blob));
+        images.registry().finish(upload, Digests.of(blob));
         cutPower();
         assertThat(container("after", "built").getFirst().resolve("built")).hasContent("by a step");
         assertThat(store.contents().read(Digests.of(blob), blob.length)).isEqualTo(blob);

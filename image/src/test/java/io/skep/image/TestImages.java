@@ -4,6 +4,7 @@ import io.skep.common.Digests;
 import io.skep.common.MediaTypes;
 import io.skep.containerd.Tar;
 import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -141,6 +142,29 @@ final class TestImages {
 
     /** Returns an OCI layout with an index of images for several platforms, in the order of the map. */
     static byte[] layout(String name, Map<String, Parts> byArchitecture) {
+        return layout(name, byArchitecture, false);
+    }
+
+    /** Returns the entry of a provenance attestation as buildx makes it, and adds its blobs to an archive. */
+    private static Map<String, Object> attestation(Tar tar, String subject) {
+        byte[] statement = Json.write(Map.of("subject", subject));
+        byte[] configuration = Json.write(Map.of("architecture", "unknown", "os", "unknown"));
+        byte[] manifest = new ImageDocument.Manifest(
+                        descriptor(MediaTypes.OCI_CONFIG, configuration),
+                        List.of(descriptor("application/vnd.in-toto+json", statement)))
+                .bytes(Map.of());
+        List.of(statement, configuration, manifest).forEach(each -> blob(tar, each));
+        Map<String, Object> entry = new LinkedHashMap<>(
+                descriptor(MediaTypes.OCI_MANIFEST, manifest).tree());
+        entry.put("platform", Map.of("os", "unknown", "architecture", "unknown"));
+        entry.put(
+                "annotations",
+                Map.of("vnd.docker.reference.type", "attestation-manifest", "vnd.docker.reference.digest", subject));
+        return entry;
+    }
+
+    /** @param attested whether each image has an attestation */
+    static byte[] layout(String name, Map<String, Parts> byArchitecture, boolean attested) {
         Tar tar = new Tar().directory("blobs").directory("blobs/sha256");
         List<Map<String, Object>> entries = new ArrayList<>();
         byArchitecture.forEach((architecture, image) -> {
@@ -152,6 +176,9 @@ final class TestImages {
                     descriptor(MediaTypes.OCI_MANIFEST, manifest).tree());
             entry.put("platform", Map.of("os", "linux", "architecture", architecture));
             entries.add(entry);
+            if (attested) {
+                entries.add(attestation(tar, Digests.of(manifest)));
+            }
         });
         byte[] index = index(entries);
         blob(tar, index);

@@ -12,6 +12,7 @@ import io.skep.control.SkepNodes;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus;
 import io.skep.store.Consensus.Member;
+import io.skep.wire.Cluster;
 import io.skep.wire.ClusterImagesGrpc;
 import io.skep.wire.ImagePart;
 import io.skep.wire.ImageTurn;
@@ -33,6 +34,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -48,10 +51,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Which nodes have an image is asked of all of them at once, at most {@value #NODES_MAX}, and known for some
  * seconds. Bytes pass through here as fast as the asking node takes them. A worker gets the images of its own tasks
- * only.
+ * only. A part that was fetched with registry credentials goes only to a pull with the same credentials.
+ *
+ * <p>Parts are verified by their digests, so any node may send them. A tag is not: whoever answers for it decides what
+ * runs. Managers come first; a worker counts only if no manager has the tag and, with access control enabled, only if
+ * it has the label that lets it push.
  */
 final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(ImageCarrier.class);
+    private static final String REGISTRY_LABEL = "io.skep.registry";
     private static final int NODES_MAX = 64;
     private static final int HOLDERS_REMEMBERED_MAX = 256;
     private static final Duration SEARCH_MAX = Duration.ofSeconds(2);
@@ -69,8 +77,12 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         }
     };
 
-    /** The nodes that have something of an image. */
-    private record Holders(List<String> nodeIds, long sinceNanos) {}
+    /**
+     * The nodes that have something of an image.
+     *
+     * @param allManagers whether every manager answered in time
+     */
+    private record Holders(List<String> nodeIds, boolean allManagers, long sinceNanos) {}
 
     /** A node's answer that has begun. */
     private record Answer(BlockingClientCall<NodeRequest, NodeAnswer> call, NodeAnswer head) {
@@ -84,6 +96,11 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
 
         Instant named() {
             return Instant.ofEpochMilli(Long.parseLong(header("Skep-Named-At")));
+        }
+
+        /** Returns the fingerprint of the credentials that the part needs; empty for none. */
+        String credentials() {
+            return header("Skep-Credentials");
         }
 
         void end() {
@@ -176,16 +193,13 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
 
     private void answer(ReadImageRequest request, String asking, Reader reader)
             throws StatusException, InterruptedException {
-        List<String> known =
-                holders(request.getImage(), asking, request.getDigest().isEmpty());
-        Answer found = request.getDigest().isEmpty() ? newest(known, request) : first(known, request, asking);
-        if (found != null) {
-            pass(found, reader);
+        if (request.getDigest().isEmpty()) {
+            answerTag(request, asking, reader);
             return;
         }
-        if (request.getDigest().isEmpty()) {
-            reader.send(ImagePart.newBuilder().setNowhere(true).build());
-            reader.out.onCompleted();
+        Answer found = first(holders(request.getImage(), false).nodeIds(), request, asking);
+        if (found != null) {
+            pass(found, false, reader);
             return;
         }
         BlockingClientCall<?, ImageTurn> turn = turn(request.getDigest(), asking);
@@ -209,7 +223,53 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         } finally {
             turn.cancel("the turn is over", null);
         }
-        pass(found, reader);
+        pass(found, false, reader);
+    }
+
+    private void answerTag(ReadImageRequest request, String asking, Reader reader)
+            throws StatusException, InterruptedException {
+        Holders known = holders(request.getImage(), true);
+        ClusterState now = state.get();
+        List<String> others =
+                known.nodeIds().stream().filter(each -> !each.equals(asking)).toList();
+        Answer found =
+                newest(others.stream().filter(each -> isManager(now, each)).toList(), request);
+        boolean fromWorker = found == null && known.allManagers();
+        if (fromWorker) {
+            found = newest(
+                    others.stream().filter(each -> isTrustedWorker(now, each)).toList(), request);
+        }
+        if (found != null && isPermitted(found, request)) {
+            pass(found, fromWorker && isManager(now, asking), reader);
+            return;
+        }
+        if (found != null) {
+            found.end();
+        }
+        reader.send(ImagePart.newBuilder().setNowhere(true).build());
+        reader.out.onCompleted();
+    }
+
+    private static boolean isManager(ClusterState state, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        return node != null && node.hasManagerStatus();
+    }
+
+    private static boolean isTrustedWorker(ClusterState state, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        Cluster cluster = state.cluster();
+        return node != null
+                && cluster != null
+                && !node.hasManagerStatus()
+                && (!cluster.getAccess().getEnabled()
+                        || node.getSpec()
+                                .getAnnotations()
+                                .getLabelsOrDefault(REGISTRY_LABEL, "")
+                                .equals("push"));
+    }
+
+    private static boolean isPermitted(Answer answer, ReadImageRequest request) {
+        return answer.credentials().isEmpty() || answer.credentials().equals(request.getCredentialsFingerprint());
     }
 
     private BlockingClientCall<?, ImageTurn> turn(String digest, String asking) {
@@ -228,11 +288,14 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
     }
 
     /** Passes on all that a node sends. */
-    private static void pass(Answer found, Reader reader) throws StatusException, InterruptedException {
+    private static void pass(Answer found, boolean fallback, Reader reader)
+            throws StatusException, InterruptedException {
         reader.onGone(found::end);
         try {
             Instant named = found.named();
             reader.send(ImagePart.newBuilder()
+                    .setFallback(fallback)
+                    .setNeedsCredentials(!found.credentials().isEmpty())
                     .setMediaType(found.header("Skep-Media-Type"))
                     .setDigest(found.header("Docker-Content-Digest"))
                     .setSize(Long.parseLong(found.header("Skep-Size")))
@@ -263,18 +326,16 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
     }
 
     /**
-     * Returns the nodes that have something of the image, but for the one that asks.
+     * Returns the nodes that have something of the image.
      *
      * @param anew whether what is known of before does not count, as a name may have been given since
      */
-    private List<String> holders(String image, String asking, boolean anew) throws InterruptedException {
+    private Holders holders(String image, boolean anew) throws InterruptedException {
         long now = System.nanoTime();
         synchronized (holders) {
             Holders known = holders.get(image);
             if (!anew && known != null && now - known.sinceNanos() < KNOWN.toNanos()) {
-                return known.nodeIds().stream()
-                        .filter(each -> !each.equals(asking))
-                        .toList();
+                return known;
             }
         }
         List<String> asked = state.get().nodes().values().stream()
@@ -285,6 +346,8 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
                 .map(Node::getId)
                 .toList();
         Queue<String> found = new ConcurrentLinkedQueue<>();
+        Set<String> pending = ConcurrentHashMap.newKeySet();
+        pending.addAll(asked);
         CountDownLatch answers = new CountDownLatch(asked.size());
         ReadImageRequest question =
                 ReadImageRequest.newBuilder().setImage(image).build();
@@ -295,15 +358,17 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
                     found.add(nodeId);
                     answer.end();
                 }
+                pending.remove(nodeId);
                 answers.countDown();
             });
         }
         var _ = answers.await(SEARCH_MAX.toMillis(), TimeUnit.MILLISECONDS);
-        List<String> all = List.copyOf(found);
+        boolean allManagers = pending.stream().noneMatch(each -> isManager(state.get(), each));
+        Holders all = new Holders(List.copyOf(found), allManagers, now);
         synchronized (holders) {
-            holders.put(image, new Holders(all, now));
+            holders.put(image, all);
         }
-        return all.stream().filter(each -> !each.equals(asking)).toList();
+        return all;
     }
 
     /** Asks one after the other; different contents begin with different nodes. */
@@ -313,8 +378,10 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         turned.addAll(nodeIds.subList(0, start));
         for (String nodeId : turned) {
             Answer answer = nodeId.equals(asking) ? null : ask(nodeId, request, "");
-            if (answer != null) {
+            if (answer != null && isPermitted(answer, request)) {
                 return answer;
+            } else if (answer != null) {
+                answer.end();
             }
         }
         return null;

@@ -67,7 +67,7 @@ final class ClusterImages implements ImagePeers {
         }
 
         @Override
-        public Optional<Answer> read(String digest, long offset) throws InterruptedException {
+        public Optional<Answer> read(String digest, long offset, String fingerprint) throws InterruptedException {
             Connection to = connection();
             if (to == null) {
                 return Optional.empty();
@@ -77,6 +77,7 @@ final class ClusterImages implements ImagePeers {
                             .setImage(image)
                             .setDigest(digest)
                             .setOffset(offset)
+                            .setCredentialsFingerprint(fingerprint)
                             .build());
             boolean answered = false;
             try {
@@ -133,6 +134,16 @@ final class ClusterImages implements ImagePeers {
         @Override
         public Instant named() {
             return Times.of(head.getNamedAt());
+        }
+
+        @Override
+        public boolean isPrivate() {
+            return head.getNeedsCredentials();
+        }
+
+        @Override
+        public boolean isFallback() {
+            return head.getFallback();
         }
 
         @Override

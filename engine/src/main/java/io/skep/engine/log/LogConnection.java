@@ -20,11 +20,14 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
+import io.skep.linux.HostCertificates;
+import io.skep.linux.ReachableAddresses;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +44,9 @@ final class LogConnection implements AutoCloseable {
         }
     }
 
+    private static final HostCertificates HOST_CERTIFICATES = new HostCertificates(System.getenv());
+
+    private final ReachableAddresses addresses = new ReachableAddresses(InetAddress::getAllByName);
     private final LogServer server;
     private final EventLoopGroup loops;
     private @Nullable Channel channel;
@@ -114,11 +120,11 @@ final class LogConnection implements AutoCloseable {
             }
             case LogServer.Tcp tcp -> {
                 bootstrap.channel(EpollSocketChannel.class);
-                yield address(tcp.host(), tcp.port());
+                yield reachable(tcp.host(), tcp.port());
             }
             case LogServer.Tls encrypted -> {
                 bootstrap.channel(EpollSocketChannel.class);
-                yield address(encrypted.host(), encrypted.port());
+                yield reachable(encrypted.host(), encrypted.port());
             }
             case LogServer.Local local -> {
                 if (local.datagrams()) {
@@ -152,6 +158,16 @@ final class LogConnection implements AutoCloseable {
         }
     }
 
+    private InetSocketAddress reachable(String host, int port) throws IOException {
+        try {
+            return new InetSocketAddress(addresses.choose(host, port, PATIENCE), port);
+        } catch (UnknownHostException e) {
+            throw new Unreachable("the host " + host + " is not known", e);
+        } catch (IOException e) {
+            throw new Unreachable("connecting to " + server.address() + " failed: " + e.getMessage(), e);
+        }
+    }
+
     /** Reads the certificates anew for each connection: they may have been renewed. */
     private static SslContext tls(LogServer.Tls server) throws IOException {
         SslContextBuilder builder = SslContextBuilder.forClient();
@@ -159,6 +175,8 @@ final class LogConnection implements AutoCloseable {
             builder.trustManager(InsecureTrustManagerFactory.INSTANCE).endpointIdentificationAlgorithm("");
         } else if (!server.ca().isEmpty()) {
             builder.trustManager(new File(server.ca()));
+        } else {
+            builder.trustManager(HOST_CERTIFICATES.trust(List.of()));
         }
         try {
             if (!server.certificate().isEmpty() && !server.key().isEmpty()) {

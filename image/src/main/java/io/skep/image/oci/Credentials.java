@@ -2,7 +2,11 @@ package io.skep.image.oci;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.util.Base64;
+import java.util.HexFormat;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
 
 /**
  * What a user shows a registry, as the docker command line sends it in {@code X-Registry-Auth}.
@@ -13,6 +17,7 @@ import java.util.Base64;
 public record Credentials(String username, String password, String identityToken, String registryToken) {
     public static final Credentials NONE = new Credentials("", "", "", "");
     private static final int HEADER_LENGTH_MAX = 64 << 10;
+    private static final int FINGERPRINT_ROUNDS = 4096;
 
     /**
      * Reads the header.
@@ -54,6 +59,27 @@ public record Credentials(String username, String password, String identityToken
             }
         }
         return new Credentials(username, password, json.text("identitytoken"), json.text("registrytoken"));
+    }
+
+    /**
+     * Returns a value that is equal for equal credentials, or the empty string for none. It is stored and sent to
+     * managers, so it is a slow, salted hash.
+     */
+    public String fingerprint(String repository) {
+        if (equals(NONE)) {
+            return "";
+        }
+        char[] secret = String.join("\n", username, password, identityToken, registryToken)
+                .toCharArray();
+        try {
+            return HexFormat.of()
+                    .formatHex(SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
+                            .generateSecret(new PBEKeySpec(
+                                    secret, repository.getBytes(StandardCharsets.UTF_8), FINGERPRINT_ROUNDS, 256))
+                            .getEncoded());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     boolean hasPassword() {

@@ -1,5 +1,6 @@
 package io.skep.image.oci;
 
+import io.skep.linux.ReachableAddresses;
 import java.io.IOException;
 import java.net.Authenticator;
 import java.net.HttpURLConnection;
@@ -9,6 +10,7 @@ import java.net.PasswordAuthentication;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URLDecoder;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashMap;
@@ -31,9 +33,11 @@ final class HttpProxies {
     }
 
     private final Map<String, String> variables;
+    private final ReachableAddresses addresses;
     private final Map<String, Guest> guests = new HashMap<>();
 
-    HttpProxies(Map<String, String> variables) {
+    HttpProxies(Map<String, String> variables, ReachableAddresses addresses) {
+        this.addresses = addresses;
         this.variables = Map.copyOf(variables);
     }
 
@@ -77,14 +81,15 @@ final class HttpProxies {
         String name = secure ? "HTTPS_PROXY" : "HTTP_PROXY";
         String text = variable(name);
         String host = host(String.valueOf(uri.getAuthority())).toLowerCase(Locale.ROOT);
-        if (text.isEmpty() || isExempt(host, uri.getPort() < 0 ? secure ? 443 : 80 : uri.getPort())) {
-            return (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+        int serverPort = uri.getPort() < 0 ? secure ? 443 : 80 : uri.getPort();
+        if (text.isEmpty() || isExempt(host, serverPort)) {
+            return (HttpURLConnection) uri.toURL().openConnection(secure ? Proxy.NO_PROXY : direct(uri, serverPort));
         }
         URI address = address(name, text);
         int port = address.getPort() < 0 ? 80 : address.getPort();
-        HttpURLConnection connection = (HttpURLConnection) uri.toURL()
-                .openConnection(
-                        new Proxy(Proxy.Type.HTTP, InetSocketAddress.createUnresolved(address.getHost(), port)));
+        InetAddress reachable = addresses.choose(address.getHost(), port, Registries.CONNECT_TIMEOUT);
+        HttpURLConnection connection = (HttpURLConnection)
+                uri.toURL().openConnection(new Proxy(Proxy.Type.HTTP, new InetSocketAddress(reachable, port)));
         String userInfo = address.getRawUserInfo();
         if (userInfo != null) {
             Guest guest;
@@ -99,6 +104,24 @@ final class HttpProxies {
             }
         }
         return connection;
+    }
+
+    /**
+     * Returns the route to a server without TLS. The JDK connects to the first address of a name, and has no socket
+     * factory for plain HTTP; any other address is therefore given to it as a proxy. The request then has an absolute
+     * URI, which every HTTP/1.1 server must accept (RFC 9112, 3.2.2).
+     */
+    private Proxy direct(URI uri, int port) throws IOException {
+        String host = uri.toURL().getHost();
+        try {
+            InetAddress reachable = addresses.choose(host, port, Registries.CONNECT_TIMEOUT);
+            return reachable.equals(InetAddress.getAllByName(host)[0])
+                    ? Proxy.NO_PROXY
+                    : new Proxy(Proxy.Type.HTTP, new InetSocketAddress(reachable, port));
+        } catch (UnknownHostException _) {
+            // Connecting reports it.
+            return Proxy.NO_PROXY;
+        }
     }
 
     /** Reads the address of a proxy; the message does not repeat it, as it may hold a password. */

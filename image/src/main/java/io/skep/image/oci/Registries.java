@@ -1,5 +1,7 @@
 package io.skep.image.oci;
 
+import io.skep.linux.HostCertificates;
+import io.skep.linux.ReachableAddresses;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
@@ -7,9 +9,14 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The way to registries: which servers are asked for a repository, in which order, and how they are trusted.
@@ -24,10 +31,18 @@ public final class Registries {
     /** The server behind Docker's own name space. */
     private static final String DEFAULT_SERVER = "registry-1.docker.io";
 
-    private static final int CONNECT_MILLIS_MAX = 15_000;
+    static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
 
     private final RegistrySettings settings;
     private final HttpProxies proxies;
+    private final ReachableAddresses addresses;
+    private final HostCertificates hostCertificates;
+    private final RegistryTrust trust;
+
+    /** Connections are reused only with the same factory object. */
+    private @Nullable HostSockets hostSockets;
+
+    private record HostSockets(SSLSocketFactory tls, SSLSocketFactory reachable) {}
 
     /**
      * A server that is asked.
@@ -46,13 +61,20 @@ public final class Registries {
      * Makes a client.
      *
      * @param environment {@code HTTP_PROXY}, {@code HTTPS_PROXY} and {@code NO_PROXY} are read from it where the
-     *     settings name none
+     *     settings name none, and {@code SSL_CERT_FILE}
      */
     public Registries(RegistrySettings settings, Map<String, String> environment) {
+        this(settings, environment, InetAddress::getAllByName);
+    }
+
+    Registries(RegistrySettings settings, Map<String, String> environment, ReachableAddresses.Resolver resolver) {
         this.settings = settings;
+        this.addresses = new ReachableAddresses(resolver);
+        this.hostCertificates = new HostCertificates(environment);
+        this.trust = new RegistryTrust(settings.certificates(), hostCertificates);
         Map<String, String> all = new HashMap<>(environment);
         all.putAll(settings.proxies());
-        this.proxies = new HttpProxies(all);
+        this.proxies = new HttpProxies(all, addresses);
     }
 
     public RegistrySettings settings() {
@@ -61,6 +83,11 @@ public final class Registries {
 
     /** Returns the repository that an image is fetched from; nothing is asked yet. */
     public Repository forPull(Reference name, Credentials credentials) {
+        return forPull(name, credentials, false);
+    }
+
+    /** Returns the repository; with {@code insecure}, as if its registry were in {@code insecure-registries}. */
+    public Repository forPull(Reference name, Credentials credentials, boolean insecure) {
         List<Endpoint> endpoints = new ArrayList<>();
         if (name.domain().equals(Reference.DEFAULT_DOMAIN)) {
             for (String mirror : settings.mirrors()) {
@@ -68,13 +95,17 @@ public final class Registries {
                 endpoints.add(new Endpoint(base, isInsecure(base.getAuthority()), true));
             }
         }
-        endpoints.addAll(own(name));
+        endpoints.addAll(own(name, insecure));
         return new Repository(this, name, credentials, endpoints, "pull");
     }
 
-    /** Returns the repository that an image is sent to; nothing is asked yet. */
-    public Repository forPush(Reference name, Credentials credentials) {
-        return new Repository(this, name, credentials, own(name), "pull,push");
+    /**
+     * Returns the repository that an image is sent to; nothing is asked yet.
+     *
+     * @param insecure whether the registry is treated as if it were in {@code insecure-registries}
+     */
+    public Repository forPush(Reference name, Credentials credentials, boolean insecure) {
+        return new Repository(this, name, credentials, own(name, insecure), "pull,push");
     }
 
     /**
@@ -88,12 +119,12 @@ public final class Registries {
         String domain = host.indexOf('/') < 0 ? host : host.substring(0, host.indexOf('/'));
         Reference nothing = new Reference(
                 domain.isEmpty() || domain.equals("index.docker.io") ? Reference.DEFAULT_DOMAIN : domain, "", "", "");
-        return new Repository(this, nothing, credentials, own(nothing), "").login();
+        return new Repository(this, nothing, credentials, own(nothing, false), "").login();
     }
 
-    private List<Endpoint> own(Reference name) {
+    private List<Endpoint> own(Reference name, boolean forceInsecure) {
         String authority = name.domain().equals(Reference.DEFAULT_DOMAIN) ? DEFAULT_SERVER : name.domain();
-        boolean insecure = isInsecure(authority);
+        boolean insecure = forceInsecure || isInsecure(authority);
         List<Endpoint> endpoints = new ArrayList<>();
         endpoints.add(new Endpoint(URI.create("https://" + authority), insecure, false));
         if (insecure) {
@@ -159,9 +190,30 @@ public final class Registries {
      * @param silenceMax how long the server may say nothing
      */
     public HttpURLConnection open(URI uri, Duration silenceMax) throws IOException {
+        return open(uri, silenceMax, Optional.empty());
+    }
+
+    /** Returns the sockets for servers that have certificates of their own in {@code certs.d}, or may have any. */
+    Optional<SSLSocketFactory> sockets(Collection<String> authorities, boolean anyCertificate) throws IOException {
+        return trust.sockets(authorities, anyCertificate).map(tls -> new ReachableSockets(tls, addresses));
+    }
+
+    private synchronized SSLSocketFactory hostSockets() throws IOException {
+        SSLSocketFactory tls = hostCertificates.sockets();
+        if (hostSockets == null || !hostSockets.tls().equals(tls)) {
+            hostSockets = new HostSockets(tls, new ReachableSockets(tls, addresses));
+        }
+        return hostSockets.reachable();
+    }
+
+    /** @param sockets empty to trust the CAs of the host */
+    HttpURLConnection open(URI uri, Duration silenceMax, Optional<SSLSocketFactory> sockets) throws IOException {
         HttpURLConnection connection = proxies.open(uri);
+        if (connection instanceof HttpsURLConnection secure) {
+            secure.setSSLSocketFactory(sockets.isPresent() ? sockets.get() : hostSockets());
+        }
         connection.setInstanceFollowRedirects(false);
-        connection.setConnectTimeout(CONNECT_MILLIS_MAX);
+        connection.setConnectTimeout(Math.toIntExact(CONNECT_TIMEOUT.toMillis()));
         connection.setReadTimeout(Math.toIntExact(silenceMax.toMillis()));
         connection.setUseCaches(false);
         connection.setRequestProperty("User-Agent", "skep");

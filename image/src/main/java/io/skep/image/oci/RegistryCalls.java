@@ -16,6 +16,7 @@ import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * redirections, and further attempts.
  *
  * <p>A password goes only to the server that the repository belongs to and to the token server that this one names;
- * whatever other server an answer names is asked without it.
+ * whatever other server an answer names is asked without it. Any request may be answered with a challenge, whatever
+ * {@code /v2/} said; that of another server is answered with an anonymous token.
  */
 final class RegistryCalls {
     private static final int REDIRECTIONS_MAX = 10;
@@ -55,10 +57,13 @@ final class RegistryCalls {
     private final Registries registries;
     private final Credentials credentials;
     private final String scope;
-    private final RegistryTrust trust;
     private final Map<String, Token> tokens = new ConcurrentHashMap<>();
-    private final Map<Endpoint, Challenge> challenges = new ConcurrentHashMap<>();
+
+    /** The last challenge of each server, by its origin. */
+    private final Map<String, Challenge> challenges = new ConcurrentHashMap<>();
+
     private final Map<Set<String>, Optional<SSLSocketFactory>> sockets = new ConcurrentHashMap<>();
+    private volatile boolean usedCredentials;
 
     private record Token(String text, long untilNanos) {}
 
@@ -102,16 +107,21 @@ final class RegistryCalls {
         this.registries = registries;
         this.credentials = credentials;
         this.scope = scope;
-        this.trust = new RegistryTrust(registries.settings().certificates());
+    }
+
+    /** Whether the credentials were sent to a server. */
+    boolean usedCredentials() {
+        return usedCredentials;
     }
 
     /** Finds out whether a server speaks our language, and what it wants to know of us. */
     void ping(Endpoint endpoint) throws IOException, InterruptedException {
-        if (challenges.containsKey(endpoint)) {
+        String origin = RegistryHeaders.origin(endpoint.base());
+        if (challenges.containsKey(origin)) {
             return;
         }
         URI uri = URI.create(endpoint.base() + "/v2/");
-        challenges.put(endpoint, persistent(endpoint, pause -> {}, number -> {
+        challenges.put(origin, persistent(endpoint, pause -> {}, number -> {
             try {
                 HttpURLConnection connection = send(endpoint, Ask.of("GET", uri, Map.of()), "");
                 int status = connection.getResponseCode();
@@ -184,19 +194,8 @@ final class RegistryCalls {
 
     /** Asks once, with a new token if the old one is not taken any more. */
     HttpURLConnection once(Endpoint endpoint, Ask ask) throws IOException {
-        // Another server that the registry names, in Location or Link, gets no password.
-        boolean own = RegistryHeaders.isSameServer(endpoint.base(), ask.uri());
         try {
-            HttpURLConnection connection = send(endpoint, ask, own ? authorization(endpoint, ask.scope()) : "");
-            if (status(connection) == HttpURLConnection.HTTP_UNAUTHORIZED && own && !tokens.isEmpty()) {
-                List<String> wanted = RegistryHeaders.values(connection, "WWW-Authenticate");
-                if (!wanted.isEmpty() && isFrom(endpoint, connection)) {
-                    drain(connection);
-                    challenges.put(endpoint, RegistryHeaders.challenge(wanted));
-                    tokens.clear();
-                    connection = send(endpoint, ask, authorization(endpoint, ask.scope()));
-                }
-            }
+            HttpURLConnection connection = follow(endpoint, ask, uri -> sendAuthorized(endpoint, ask, uri));
             int status = status(connection);
             if (status >= HttpURLConnection.HTTP_MULT_CHOICE && status != HttpURLConnection.HTTP_NOT_MODIFIED) {
                 RegistryException refusal = refusal(connection, status);
@@ -230,23 +229,63 @@ final class RegistryCalls {
         }
     }
 
-    /** Sends a request and follows redirections, to another server without password. */
+    /** Sends a request to one address, and once more if the server challenges it. */
+    private HttpURLConnection sendAuthorized(Endpoint endpoint, Ask ask, URI uri) throws IOException {
+        String sent = authorization(endpoint, uri, ask.scope());
+        HttpURLConnection connection = sendTo(endpoint, ask, uri, sent);
+        if (status(connection) != HttpURLConnection.HTTP_UNAUTHORIZED) {
+            return connection;
+        }
+        List<String> wanted = RegistryHeaders.values(connection, "WWW-Authenticate");
+        if (wanted.isEmpty()) {
+            return connection;
+        }
+        String origin = RegistryHeaders.origin(uri);
+        challenges.put(origin, RegistryHeaders.challenge(wanted));
+        tokens.keySet().removeIf(key -> key.startsWith(origin + " "));
+        String next = authorization(endpoint, uri, ask.scope());
+        if (next.equals(sent)) {
+            return connection;
+        }
+        drain(connection);
+        return sendTo(endpoint, ask, uri, next);
+    }
+
+    /** Sends a request with a given authorization, which does not follow a redirection to another server. */
     private HttpURLConnection send(Endpoint endpoint, Ask ask, String authorization) throws IOException {
+        return follow(
+                endpoint,
+                ask,
+                uri -> sendTo(endpoint, ask, uri, RegistryHeaders.isSameServer(ask.uri(), uri) ? authorization : ""));
+    }
+
+    private HttpURLConnection sendTo(Endpoint endpoint, Ask ask, URI uri, String authorization) throws IOException {
+        HttpURLConnection connection = open(endpoint, uri, ask.method().equals("PUT"));
+        connection.setRequestMethod(ask.method());
+        ask.headers().forEach(connection::setRequestProperty);
+        if (!ask.headers().containsKey("Accept")) {
+            connection.setRequestProperty("Accept", "*/*");
+        }
+        if (!authorization.isEmpty()) {
+            connection.setRequestProperty("Authorization", authorization);
+        }
+        if (ask.body() != null) {
+            sendBody(connection, ask.bodyBytes(), ask.body());
+        }
+        return connection;
+    }
+
+    /** Sends a request to one address. */
+    @FunctionalInterface
+    private interface Hop {
+        HttpURLConnection send(URI uri) throws IOException;
+    }
+
+    /** Follows redirections. */
+    private static HttpURLConnection follow(Endpoint endpoint, Ask ask, Hop hop) throws IOException {
         URI uri = ask.uri();
-        String password = authorization;
         for (int redirection = 0; redirection <= REDIRECTIONS_MAX; redirection++) {
-            HttpURLConnection connection = open(endpoint, uri, ask.method().equals("PUT"));
-            connection.setRequestMethod(ask.method());
-            ask.headers().forEach(connection::setRequestProperty);
-            if (!ask.headers().containsKey("Accept")) {
-                connection.setRequestProperty("Accept", "*/*");
-            }
-            if (!password.isEmpty()) {
-                connection.setRequestProperty("Authorization", password);
-            }
-            if (ask.body() != null) {
-                sendBody(connection, ask.bodyBytes(), ask.body());
-            }
+            HttpURLConnection connection = hop.send(uri);
             int status = status(connection);
             boolean elsewhere = switch (status) {
                 case HttpURLConnection.HTTP_MOVED_PERM,
@@ -268,12 +307,8 @@ final class RegistryCalls {
                     || (RegistryHeaders.isDowngrade(uri, next) && !endpoint.anyCertificate())) {
                 throw new RegistryException(Kind.INVALID, "the registry sends elsewhere, to \"" + location + "\"");
             }
-            if (!RegistryHeaders.isSameServer(uri, next)) {
-                if (ask.secret()) {
-                    throw new RegistryException(
-                            Kind.DENIED, "the token server sends elsewhere, to \"" + location + "\"");
-                }
-                password = "";
+            if (ask.secret() && !RegistryHeaders.isSameServer(uri, next)) {
+                throw new RegistryException(Kind.DENIED, "the token server sends elsewhere, to \"" + location + "\"");
             }
             uri = next;
         }
@@ -282,20 +317,20 @@ final class RegistryCalls {
 
     private HttpURLConnection open(Endpoint endpoint, URI uri, boolean storing) throws IOException {
         Duration silence = registries.settings().silenceMax();
-        HttpURLConnection connection =
-                registries.open(uri, storing && silence.compareTo(STORING_MAX) < 0 ? STORING_MAX : silence);
-        if (connection instanceof HttpsURLConnection secure) {
+        Optional<SSLSocketFactory> factory = Optional.empty();
+        if ("https".equalsIgnoreCase(uri.getScheme())) {
             // The same object each time, as connections are used again only with it.
             Set<String> authorities = Set.copyOf(List.of(endpoint.authority(), uri.getAuthority()));
-            Optional<SSLSocketFactory> factory = sockets.get(authorities);
+            factory = sockets.get(authorities);
             if (factory == null) {
-                factory = trust.sockets(authorities, endpoint.anyCertificate());
+                factory = registries.sockets(authorities, endpoint.anyCertificate());
                 sockets.put(authorities, factory);
             }
-            factory.ifPresent(secure::setSSLSocketFactory);
-            if (endpoint.anyCertificate()) {
-                secure.setHostnameVerifier((host, session) -> true);
-            }
+        }
+        HttpURLConnection connection =
+                registries.open(uri, storing && silence.compareTo(STORING_MAX) < 0 ? STORING_MAX : silence, factory);
+        if (connection instanceof HttpsURLConnection secure && endpoint.anyCertificate()) {
+            secure.setHostnameVerifier((host, session) -> true);
         }
         return connection;
     }
@@ -348,12 +383,23 @@ final class RegistryCalls {
         }
     }
 
-    private String authorization(Endpoint endpoint, String more) throws IOException {
-        Challenge challenge = challenges.get(endpoint);
-        if (challenge == null || challenge.scheme().isEmpty()) {
+    private String authorization(Endpoint endpoint, URI uri, String more) throws IOException {
+        String origin = RegistryHeaders.origin(uri);
+        Challenge challenge = challenges.getOrDefault(origin, Challenge.NONE);
+        if (challenge.scheme().isEmpty()) {
             return "";
         }
+        String asked = challenge.parameters().getOrDefault("scope", "");
+        if (!RegistryHeaders.isSameServer(endpoint.base(), uri)) {
+            // Its repository may have another name, and it gets no password.
+            return challenge.scheme().equals("bearer")
+                    ? "Bearer " + token(endpoint, origin, challenge, Credentials.NONE, asked.isEmpty() ? scope : asked)
+                    : "";
+        }
         Credentials shown = endpoint.mirror() ? Credentials.NONE : credentials;
+        if (!shown.equals(Credentials.NONE)) {
+            usedCredentials = true;
+        }
         if (!shown.registryToken().isEmpty()) {
             return "Bearer " + shown.registryToken();
         }
@@ -364,7 +410,7 @@ final class RegistryCalls {
                 }
                 yield shown.basic();
             }
-            case "bearer" -> "Bearer " + token(endpoint, challenge, shown, more.isEmpty() ? scope : scope + " " + more);
+            case "bearer" -> "Bearer " + token(endpoint, origin, challenge, shown, scopes(scope, more, asked));
             default ->
                 throw new RegistryException(
                         Kind.DENIED,
@@ -373,8 +419,20 @@ final class RegistryCalls {
         };
     }
 
-    private String token(Endpoint endpoint, Challenge challenge, Credentials shown, String scopes) throws IOException {
-        String key = endpoint.base() + " " + scopes;
+    /** Joins lists of scopes; of several for one resource, the first counts. */
+    private static String scopes(String... lists) {
+        Map<String, String> byResource = new LinkedHashMap<>();
+        for (String each : String.join(" ", lists).split(" ", -1)) {
+            if (!each.isEmpty()) {
+                byResource.putIfAbsent(each.substring(0, each.lastIndexOf(':') + 1), each);
+            }
+        }
+        return String.join(" ", byResource.values());
+    }
+
+    private String token(Endpoint endpoint, String origin, Challenge challenge, Credentials shown, String scopes)
+            throws IOException {
+        String key = origin + " " + scopes;
         Token known = tokens.get(key);
         if (known != null && known.untilNanos() - System.nanoTime() > 0) {
             return known.text();
@@ -452,7 +510,7 @@ final class RegistryCalls {
 
     /** Shows the credentials to a server; returns what stands for the password from now on, or nothing. */
     String login(Endpoint endpoint) throws IOException {
-        Challenge challenge = challenges.getOrDefault(endpoint, Challenge.NONE);
+        Challenge challenge = challenges.getOrDefault(RegistryHeaders.origin(endpoint.base()), Challenge.NONE);
         String identityToken = "";
         String authorization;
         if (challenge.scheme().equals("bearer")) {
@@ -460,7 +518,7 @@ final class RegistryCalls {
             identityToken = answer.text("refresh_token");
             authorization = "Bearer " + tokenOf(answer);
         } else {
-            authorization = authorization(endpoint, "");
+            authorization = authorization(endpoint, endpoint.base(), "");
         }
         URI uri = URI.create(endpoint.base() + "/v2/");
         HttpURLConnection connection = send(endpoint, Ask.of("GET", uri, Map.of()), authorization);
@@ -499,7 +557,13 @@ final class RegistryCalls {
         }
         Kind kind = switch (status) {
             case HttpURLConnection.HTTP_UNAUTHORIZED, HttpURLConnection.HTTP_FORBIDDEN -> Kind.DENIED;
-            case HttpURLConnection.HTTP_NOT_FOUND -> code.equals("NAME_UNKNOWN") ? Kind.DENIED : Kind.NOT_FOUND;
+            case HttpURLConnection.HTTP_NOT_FOUND ->
+                switch (code) {
+                    case "NAME_UNKNOWN" -> Kind.DENIED;
+                    // The server has lost the upload, or another one answers now: a new upload may work.
+                    case "BLOB_UPLOAD_UNKNOWN" -> Kind.UNAVAILABLE;
+                    default -> Kind.NOT_FOUND;
+                };
             case TOO_MANY_REQUESTS, HttpURLConnection.HTTP_CLIENT_TIMEOUT -> Kind.UNAVAILABLE;
             default -> status >= 500 ? Kind.UNAVAILABLE : Kind.INVALID;
         };

@@ -4,6 +4,7 @@ import io.skep.common.MediaTypes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -34,9 +35,10 @@ public record RegistryDocument(
     /**
      * Reads a manifest.
      *
-     * @param sentAs the kind it was sent as, which it need not say itself
+     * @param contentType the kind it was sent as, which it need not say itself
      */
-    public static RegistryDocument parse(String sentAs, byte[] text) throws IOException {
+    public static RegistryDocument parse(String contentType, byte[] text) throws IOException {
+        String sentAs = withoutParameters(contentType);
         Json json = Json.parse(text);
         if (json.number("schemaVersion") != 2) {
             throw new IOException(
@@ -57,7 +59,13 @@ public record RegistryDocument(
         List<ContentDescriptor> manifests = new ArrayList<>();
         String artifactType = json.text("artifactType");
         if (MediaTypes.isIndex(mediaType)) {
-            add(json, "manifests", manifests);
+            List<ContentDescriptor> entries = new ArrayList<>();
+            add(json, "manifests", entries);
+            for (ContentDescriptor entry : entries) {
+                // A BuildKit cache is an index that lists layers and a configuration.
+                boolean manifest = entry.mediaType().isEmpty() || MediaTypes.DOCUMENTS.contains(entry.mediaType());
+                (manifest ? manifests : blobs).add(entry);
+            }
         } else {
             if (!json.has("config")) {
                 throw new IOException("the manifest names no configuration");
@@ -71,6 +79,12 @@ public record RegistryDocument(
                 ? ContentDescriptor.of(json.object("subject")).digest()
                 : "";
         return new RegistryDocument(mediaType, blobs, manifests, subject, artifactType, json.map("annotations"));
+    }
+
+    /** Returns the media type of a Content-Type header, which may have parameters such as a charset. */
+    static String withoutParameters(String contentType) {
+        int end = contentType.indexOf(';');
+        return (end < 0 ? contentType : contentType.substring(0, end)).strip().toLowerCase(Locale.ROOT);
     }
 
     private static void add(Json json, String name, List<ContentDescriptor> into) throws IOException {

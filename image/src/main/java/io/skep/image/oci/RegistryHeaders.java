@@ -154,8 +154,12 @@ final class RegistryHeaders {
 
     /** Whether two addresses are of one server, so that what is shown to the one may be shown to the other. */
     static boolean isSameServer(URI one, URI other) {
-        return String.valueOf(one.getScheme()).equalsIgnoreCase(other.getScheme())
-                && authority(one).equals(authority(other));
+        return origin(one).equals(origin(other));
+    }
+
+    /** Returns scheme, host and port in a form that can be compared. */
+    static String origin(URI uri) {
+        return String.valueOf(uri.getScheme()).toLowerCase(Locale.ROOT) + "://" + authority(uri);
     }
 
     /** Returns {@code host:port}, without the port when it is the one that everybody expects. */

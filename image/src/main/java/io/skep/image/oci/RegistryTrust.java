@@ -2,6 +2,7 @@ package io.skep.image.oci;
 
 import io.skep.certs.CredentialException;
 import io.skep.certs.TlsMaterial;
+import io.skep.linux.HostCertificates;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -25,10 +26,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
-import javax.net.ssl.X509TrustManager;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Whom registries are trusted by, and what they are shown: in a folder for each {@code host:port}, {@code *.crt} are
@@ -38,13 +36,15 @@ final class RegistryTrust {
     private static final char[] NO_PASSWORD = new char[0];
 
     private final Path certificates;
+    private final HostCertificates host;
 
-    RegistryTrust(Path certificates) {
+    RegistryTrust(Path certificates, HostCertificates host) {
+        this.host = host;
         this.certificates = certificates;
     }
 
     /**
-     * Returns what makes connections, or nothing where those of the JDK will do.
+     * Returns what makes connections, or nothing where trusting the CAs of the host is enough.
      *
      * @param authorities {@code host:port} whose folders count
      * @param anyCertificate whether the server need not prove who it is
@@ -65,7 +65,9 @@ final class RegistryTrust {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
                     own.isEmpty() ? null : showing(own),
-                    anyCertificate ? new TrustManager[] {new AnyCertificate()} : trusting(roots),
+                    anyCertificate
+                            ? new TrustManager[] {new AnyCertificate()}
+                            : host.trust(roots).getTrustManagers(),
                     null);
             return Optional.of(context.getSocketFactory());
         } catch (GeneralSecurityException e) {
@@ -126,31 +128,6 @@ final class RegistryTrust {
         KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         factory.init(store, NO_PASSWORD);
         return factory.getKeyManagers();
-    }
-
-    /** Trusts what the machine trusts, and some more. */
-    private static TrustManager @Nullable [] trusting(List<X509Certificate> roots)
-            throws GeneralSecurityException, IOException {
-        if (roots.isEmpty()) {
-            return null;
-        }
-        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        factory.init((KeyStore) null);
-        KeyStore store = empty();
-        int number = 0;
-        for (X509Certificate certificate : roots) {
-            store.setCertificateEntry("own-" + number++, certificate);
-        }
-        for (TrustManager manager : factory.getTrustManagers()) {
-            if (manager instanceof X509TrustManager known) {
-                for (X509Certificate certificate : known.getAcceptedIssuers()) {
-                    store.setCertificateEntry("known-" + number++, certificate);
-                }
-            }
-        }
-        TrustManagerFactory both = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        both.init(store);
-        return both.getTrustManagers();
     }
 
     private static KeyStore empty() throws GeneralSecurityException, IOException {

@@ -46,6 +46,9 @@ public final class Repository {
     private final List<Endpoint> endpoints;
     private volatile @Nullable Endpoint chosen;
 
+    /** Whether the registry itself, not only a mirror, has answered a ping. */
+    private volatile boolean reached;
+
     /** A document as the registry has it. */
     public record Document(ContentDescriptor descriptor, ByteString bytes) {
         /** Reads it. */
@@ -116,12 +119,52 @@ public final class Repository {
                 throw new RegistryException(
                         Kind.INVALID, "manifest verification failed for digest " + announced + ": it has " + digest);
             }
-            String type = RegistryHeaders.value(connection, "Content-Type");
-            int end = type.indexOf(';');
             return new Document(
-                    new ContentDescriptor((end < 0 ? type : type.substring(0, end)).strip(), digest, bytes.length),
-                    ByteString.copyFrom(bytes));
+                    new ContentDescriptor(mediaType(connection), digest, bytes.length), ByteString.copyFrom(bytes));
         });
+    }
+
+    private static String mediaType(HttpURLConnection connection) throws RegistryException {
+        return RegistryDocument.withoutParameters(RegistryHeaders.value(connection, "Content-Type"));
+    }
+
+    /** What a registry says of a manifest without sending it. */
+    public record Head(String mediaType, String digest) {}
+
+    /**
+     * Resolves a tag or a digest with a HEAD request, which Docker Hub does not count against its pull limit.
+     *
+     * @return nothing when the registry answers with an error or without digest and media type: {@link #document} then
+     *     tells more
+     * @throws IOException when the registry cannot be reached
+     */
+    public Optional<Head> head(String version) throws IOException, InterruptedException {
+        try {
+            return anywhere(endpoint -> {
+                HttpURLConnection connection = calls.once(
+                        endpoint,
+                        Ask.of(
+                                "HEAD",
+                                uri(endpoint, "manifests/" + version),
+                                Map.of("Accept", String.join(", ", MediaTypes.DOCUMENTS))));
+                String announced = RegistryHeaders.value(connection, "Docker-Content-Digest");
+                Head head = new Head(mediaType(connection), Reference.isDigest(version) ? version : announced);
+                RegistryCalls.drain(connection);
+                return Optional.of(head)
+                        .filter(_ ->
+                                Reference.isDigest(head.digest()) && MediaTypes.DOCUMENTS.contains(head.mediaType()));
+            });
+        } catch (RegistryException e) {
+            if (reached) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** Whether the credentials were sent to a server. */
+    public boolean usedCredentials() {
+        return calls.usedCredentials();
     }
 
     /** Begins to read a content. */
@@ -293,6 +336,9 @@ public final class Repository {
             try {
                 calls.ping(endpoint);
                 answers = true;
+                if (!endpoint.mirror()) {
+                    reached = true;
+                }
                 T result = step.with(endpoint);
                 chosen = endpoint;
                 return result;

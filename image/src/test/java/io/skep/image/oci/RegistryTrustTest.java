@@ -8,6 +8,8 @@ import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.skep.linux.AtomicFiles;
+import io.skep.linux.HostCertificates;
+import io.skep.linux.ReachableAddresses;
 import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -18,6 +20,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +48,8 @@ import org.junit.jupiter.api.Timeout;
 final class RegistryTrustTest {
     /** There is no such host: only the proxy can know it. */
     private static final String HOST = "registry.invalid";
+
+    private static final ReachableAddresses ADDRESSES = new ReachableAddresses(InetAddress::getAllByName);
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final List<String> toProxy = new CopyOnWriteArrayList<>();
@@ -193,13 +198,15 @@ final class RegistryTrustTest {
     }
 
     private static HttpProxies proxies(String proxy) {
-        return new HttpProxies(Map.of("HTTPS_PROXY", proxy, "HTTP_PROXY", proxy));
+        return new HttpProxies(Map.of("HTTPS_PROXY", proxy, "HTTP_PROXY", proxy), ADDRESSES);
     }
 
     private String get(URI uri) throws IOException {
         HttpsURLConnection connection = (HttpsURLConnection)
                 proxies("http://bee:p%40ss@localhost:" + proxy.getLocalPort()).open(uri);
-        new RegistryTrust(folder).sockets(List.of(HOST), false).ifPresent(connection::setSSLSocketFactory);
+        new RegistryTrust(folder, new HostCertificates(Map.of()))
+                .sockets(List.of(HOST), false)
+                .ifPresent(connection::setSSLSocketFactory);
         try (BufferedReader in =
                 new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8))) {
             return in.readLine();
@@ -244,11 +251,15 @@ final class RegistryTrustTest {
 
     @Test
     void whatIsNearIsReachedWithoutAProxy() throws Exception {
-        HttpProxies proxies = new HttpProxies(Map.of(
-                "http_proxy",
-                "http://localhost:1",
-                "no_proxy",
-                "Hive.example, .wasp.example,nas.example:5000,fd00::/8"));
+        HttpProxies proxies = new HttpProxies(
+                Map.of(
+                        "http_proxy",
+                        "http://localhost:1",
+                        "no_proxy",
+                        "Hive.example, .wasp.example,nas.example:5000,fd00::/8"),
+                new ReachableAddresses(host -> {
+                    throw new UnknownHostException(host);
+                }));
         for (String near :
                 List.of("hive.example", "a.hive.example", "a.wasp.example", "nas.example:5000", "[fd00::1]")) {
             assertThat(proxies.open(URI.create("http://" + near + "/")).usingProxy())

@@ -213,6 +213,42 @@ final class RepositoryTest {
     }
 
     @Test
+    void aRepositoryMayChallengeWhereThePingDoesNot() throws Exception {
+        String tags = "GET /v2/hive/bee/tags/list";
+        server.on(tags, with(401, "", "WWW-Authenticate: Basic realm=hive"), with(200, "{\"tags\":[\"1\"]}"));
+        assertThat(repository().tags()).containsExactly("1");
+        assertThat(server.requests).containsExactly("GET /v2/", tags, tags + " " + BASIC);
+
+        String realm = "WWW-Authenticate: Bearer realm=\"http://" + server.address + "/token\",service=hive";
+        server.on(
+                "GET /token?service=hive&scope=repository%3Ahive%2Fbee%3Apull%2Cpush&account=bee",
+                with(200, "{\"token\":\"wax\"}"));
+        takesUploads();
+        server.on("POST " + UPLOADS, with(401, "", realm), with(202, "", "Location: /up"));
+        assertThat(upload(10, "")).isFalse();
+        assertThat(server.requests.getLast()).isEqualTo("PUT " + UPLOAD + " Bearer wax");
+    }
+
+    @Test
+    void theChallengeOfAnotherHostIsAnsweredWithoutThePassword() throws Exception {
+        String elsewhere = "http://" + other.address;
+        server.on("GET /v2/", with(401, "", "WWW-Authenticate: Basic realm=hive"));
+        server.on("GET " + BLOB, with(307, "", "Location: " + elsewhere + "/blob"));
+        String challenge = "Bearer realm=\"" + elsewhere + "/token\",service=wasp,scope=\"repository:mirror/bee:pull\"";
+        String token = "GET /token?service=wasp&scope=repository%3Amirror%2Fbee%3Apull";
+        other.on("GET /blob", with(401, "", "WWW-Authenticate: " + challenge), with(200, "layer"));
+        other.on(token, with(200, "{\"token\":\"wax\"}"));
+        Repository repository = repository();
+        for (int i = 0; i < 2; i++) {
+            try (Repository.Download download = repository.download(DIGEST, 0)) {
+                assertThat(download.in()).hasContent("layer");
+            }
+        }
+        assertThat(other.requests).containsExactly("GET /blob", token, "GET /blob Bearer wax", "GET /blob Bearer wax");
+        assertThat(server.requests.getLast()).endsWith(BASIC);
+    }
+
+    @Test
     void ofSeveralWaysToShowWhoAsksATokenIsTaken() throws Exception {
         String realm = "WWW-Authenticate: Bearer realm=\"http://" + other.address + "/token\",service=hive";
         server.on("GET /v2/", with(401, "", realm, "WWW-Authenticate: Basic realm=hive"));

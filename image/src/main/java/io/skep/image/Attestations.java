@@ -1,0 +1,87 @@
+package io.skep.image;
+
+import io.skep.containerd.Lease;
+import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.ImageDocument;
+import io.skep.image.oci.RegistryDocument;
+import io.skep.image.oci.Repository;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The attestation manifests of an index, such as provenance and SBOM. They are not images: their blobs are stored and
+ * passed on with the index, but never unpacked.
+ */
+final class Attestations {
+    private static final int INDEX_DEPTH_MAX = 3;
+
+    private Attestations() {}
+
+    /** Whether an entry of an index is an attestation. */
+    static boolean is(ContentDescriptor entry) {
+        return "attestation-manifest".equals(entry.annotations().get("vnd.docker.reference.type"));
+    }
+
+    /** Returns the digest of the image manifest that an attestation describes. */
+    static String subject(ContentDescriptor entry) {
+        return entry.annotations().getOrDefault("vnd.docker.reference.digest", "");
+    }
+
+    /** Returns the blobs of an attestation, its configuration first, if it is stored completely. */
+    static Optional<List<ContentDescriptor>> blobs(ImageStore store, ContentDescriptor entry) {
+        Optional<Repository.Document> manifest = store.stored(new Repository.Head(entry.mediaType(), entry.digest()));
+        if (manifest.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(blobs(manifest.get()))
+                    .filter(blobs ->
+                            blobs.stream().allMatch(blob -> store.contents().has(blob.digest())));
+        } catch (IOException _) {
+            // A malformed attestation counts as missing; the image beside it stays usable.
+            return Optional.empty();
+        }
+    }
+
+    static List<ContentDescriptor> blobs(Repository.Document manifest) throws IOException {
+        return RegistryDocument.parse("", manifest.bytes().toByteArray()).blobs();
+    }
+
+    /** Stores the manifest of an attestation whose blobs are stored. */
+    static void store(ImageStore store, Repository.Document manifest, Lease lease)
+            throws IOException, InterruptedException {
+        store.store(
+                manifest.descriptor(),
+                manifest.bytes().toByteArray(),
+                ImageStore.references(blobs(manifest), _ -> true),
+                lease);
+    }
+
+    /** Returns what is stored below an index beside its images: attestations, their blobs, and nested indexes. */
+    static List<ContentDescriptor> below(ImageStore store, ContentDescriptor target) {
+        List<ContentDescriptor> found = new ArrayList<>();
+        collect(store, target, 0, found);
+        return found;
+    }
+
+    private static void collect(ImageStore store, ContentDescriptor content, int depth, List<ContentDescriptor> found) {
+        if (depth >= INDEX_DEPTH_MAX || !(store.document(content).orElse(null) instanceof ImageDocument.Index index)) {
+            return;
+        }
+        if (depth > 0) {
+            found.add(content);
+        }
+        for (ContentDescriptor entry : index.manifests()) {
+            if (is(entry)) {
+                blobs(store, entry).ifPresent(blobs -> {
+                    found.add(entry);
+                    found.addAll(blobs);
+                });
+            } else {
+                collect(store, entry, depth + 1, found);
+            }
+        }
+    }
+}

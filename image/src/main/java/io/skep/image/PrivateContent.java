@@ -1,0 +1,25 @@
+package io.skep.image;
+
+import io.skep.containerd.content.Info;
+import io.skep.image.oci.Reference;
+import java.util.Map;
+
+/**
+ * The label on contents that were fetched with credentials from a repository that requires them. Other nodes get such a
+ * content only for a pull with the same credentials.
+ */
+final class PrivateContent {
+    private static final String LABEL = "io.skep.private/";
+
+    private PrivateContent() {}
+
+    /** Returns the fingerprint of the credentials that a content needs, or the empty string if it needs none. */
+    static String fingerprint(Info content, Reference name) {
+        return content.getLabelsOrDefault(LABEL + name.repository(), "");
+    }
+
+    /** Returns the label for a fingerprint; with an empty one it removes the label. */
+    static Map<String, String> label(Reference name, String fingerprint) {
+        return Map.of(LABEL + name.repository(), fingerprint);
+    }
+}

@@ -23,6 +23,7 @@ import io.skep.network.kernel.Sysctl;
 import io.skep.network.overlay.ClusterNetworks;
 import io.skep.network.overlay.GivenAddress;
 import io.skep.network.overlay.OverlayNetwork;
+import io.skep.network.probe.DataPathMonitor;
 import io.skep.network.service.KernelServiceNetwork;
 import io.skep.network.service.UdpFlows;
 import java.io.IOException;
@@ -98,7 +99,8 @@ public final class Networks implements AutoCloseable {
     private final SecureRandom random = new SecureRandom();
     private final ReentrantLock lock = new ReentrantLock();
     private final Path clusterFolder;
-    private @Nullable ClusterNetworks cluster;
+    private final DataPathMonitor dataPath;
+    private volatile @Nullable ClusterNetworks cluster;
     private volatile SwarmPlaces places = SwarmPlaces.NONE;
     private final Map<String, LocalNetwork> byId = new ConcurrentHashMap<>();
     private final Map<String, List<Firewall.Published>> published = new ConcurrentHashMap<>();
@@ -131,6 +133,7 @@ public final class Networks implements AutoCloseable {
         tag = tag(execRoot);
         bridges = new Bridges(host, "skep " + tag);
         firewall = new Firewall(host, "skep_" + tag, this::rules);
+        dataPath = new DataPathMonitor(host, () -> Optional.ofNullable(cluster).flatMap(ClusterNetworks::probeTargets), conditions);
         Files.createDirectories(folder);
         load();
         predefine();
@@ -420,13 +423,34 @@ public final class Networks implements AutoCloseable {
         return found.getFirst();
     }
 
-    /** Returns a network by its id or name, if this node has it now. */
+    /** Returns a network by its id or name, if this node has it now. A swarm network's name wins over an id prefix. */
     Optional<LocalNetwork> find(String reference) {
+        if (isHiddenBySwarmName(reference)) {
+            return Optional.empty();
+        }
         try {
             return Optional.of(requireNetwork(reference));
         } catch (EngineException e) {
             if (e.kind() == EngineException.Kind.NOT_FOUND && places.isInSwarm()) {
                 return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    private boolean isHiddenBySwarmName(String reference) {
+        if (reference.isEmpty()
+                || byId.containsKey(reference)
+                || byName(reference).isPresent()
+                || byId.keySet().stream().noneMatch(id -> id.startsWith(reference))) {
+            return false;
+        }
+        try {
+            return places.hasNetwork(reference);
+        } catch (EngineException e) {
+            // A short id is no accident, and keeps working without managers. A shorter prefix may be one.
+            if (reference.length() >= SHORT_ID) {
+                return false;
             }
             throw e;
         }
@@ -605,6 +629,7 @@ public final class Networks implements AutoCloseable {
                         new KernelServiceNetwork(host, new PortReservations(host), conditions),
                         new OwnGossip(clusterFolder),
                         new HostEcho(host));
+                dataPath.start();
             }
             return cluster;
         } catch (IOException e) {
@@ -612,6 +637,11 @@ public final class Networks implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Returns the probes of the paths to the other nodes of the swarm. */
+    public DataPathMonitor dataPath() {
+        return dataPath;
     }
 
     /** @param idInSwarm empty for a network of this host alone */
@@ -1152,13 +1182,7 @@ public final class Networks implements AutoCloseable {
         if (!warning().isEmpty()) {
             comparison.differences().add("firewall of this host", warning(), "change the firewall as it says");
         }
-        ClusterNetworks current;
-        lock.lock();
-        try {
-            current = cluster;
-        } finally {
-            lock.unlock();
-        }
+        ClusterNetworks current = cluster;
         if (current != null) {
             current.compare(comparison, given);
         }
@@ -1184,6 +1208,7 @@ public final class Networks implements AutoCloseable {
     /** Leaves the host as it was, unless containers run on. */
     @Override
     public void close() throws IOException {
+        dataPath.close();
         lock.lock();
         try {
             if (cluster != null) {

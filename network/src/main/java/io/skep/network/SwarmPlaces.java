@@ -16,6 +16,11 @@ public interface SwarmPlaces {
         }
 
         @Override
+        public boolean hasNetwork(String name) {
+            return false;
+        }
+
+        @Override
         public Place attach(String network, String container, EndpointSettings asked) {
             throw new IllegalStateException("this node is not part of a swarm");
         }
@@ -35,6 +40,13 @@ public interface SwarmPlaces {
 
     /** Whether a name that nobody here knows may be that of a network of the swarm. */
     boolean isInSwarm();
+
+    /**
+     * Whether the swarm has a network of exactly this name; waits for the managers.
+     *
+     * @throws io.skep.common.EngineException when no manager answers
+     */
+    boolean hasNetwork(String name);
 
     /**
      * Gets a place for a container that is about to start; waits for the managers.

@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
 final class ContainerPlaces implements SwarmPlaces {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerPlaces.class);
     private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final String NO_CONTAINER = "name-lookup";
 
     /** A place, from the wish for it to its end. */
     private static final class Held {
@@ -60,6 +61,29 @@ final class ContainerPlaces implements SwarmPlaces {
     @Override
     public boolean isInSwarm() {
         return managers != null;
+    }
+
+    /** The node protocol has no query for networks, so this requests an attachment and releases it. */
+    @Override
+    public boolean hasNetwork(String name) {
+        NetworkPlaces asking = managers;
+        if (asking == null) {
+            return false;
+        }
+        try {
+            asking.detach(asking.attach(
+                    NetworkAttachmentConfig.newBuilder().setTarget(name).build(), NO_CONTAINER));
+            return true;
+        } catch (TaskFailure e) {
+            if (e.isTemporary()) {
+                throw new EngineException(
+                        EngineException.Kind.UNAVAILABLE,
+                        "failed to check whether \"" + name + "\" names a swarm network: " + e.getMessage()
+                                + "; for a network of this host, use its name or its full id",
+                        e);
+            }
+            return !String.valueOf(e.getMessage()).endsWith("not found");
+        }
     }
 
     private Held held(String taskId) {
@@ -172,7 +196,8 @@ final class ContainerPlaces implements SwarmPlaces {
 
         @Override
         public Operation start() {
-            resumed = false;
+            // The attachment of a name lookup has no container: if its release failed, it ends like any leftover.
+            resumed = task.getSpec().getAttachment().getContainerId().equals(NO_CONTAINER);
             held(task.getId()).given.complete(task);
             return Operation.done();
         }

@@ -13,6 +13,7 @@ import io.skep.network.kernel.ServedConnections;
 import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.Tunnels;
 import io.skep.network.overlay.JoinedNetwork.Told;
+import io.skep.network.probe.ProbeTargets;
 import io.skep.network.service.ServiceNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -319,6 +320,12 @@ public final class ClusterNetworks implements AutoCloseable {
             gossip = null;
         }
         place = null;
+    }
+
+    /** Returns what data path probes need to know; nothing outside a swarm. */
+    public synchronized Optional<ProbeTargets> probeTargets() {
+        ClusterPlace now = place;
+        return now == null ? Optional.empty() : ProbedNodes.of(now, port(now), known, ingress(), folder.resolve(BALANCER));
     }
 
     private ClusterPlace require() {

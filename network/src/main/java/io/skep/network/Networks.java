@@ -133,7 +133,8 @@ public final class Networks implements AutoCloseable {
         tag = tag(execRoot);
         bridges = new Bridges(host, "skep " + tag);
         firewall = new Firewall(host, "skep_" + tag, this::rules);
-        dataPath = new DataPathMonitor(host, () -> Optional.ofNullable(cluster).flatMap(ClusterNetworks::probeTargets), conditions);
+        dataPath = new DataPathMonitor(
+                host, () -> Optional.ofNullable(cluster).flatMap(ClusterNetworks::probeTargets), conditions);
         Files.createDirectories(folder);
         load();
         predefine();

@@ -325,7 +325,9 @@ public final class ClusterNetworks implements AutoCloseable {
     /** Returns what data path probes need to know; nothing outside a swarm. */
     public synchronized Optional<ProbeTargets> probeTargets() {
         ClusterPlace now = place;
-        return now == null ? Optional.empty() : ProbedNodes.of(now, port(now), known, ingress(), folder.resolve(BALANCER));
+        return now == null
+                ? Optional.empty()
+                : ProbedNodes.of(now, port(now), known, ingress(), folder.resolve(BALANCER));
     }
 
     private ClusterPlace require() {

@@ -167,11 +167,13 @@ public final class Differences {
                 () -> host.run(sysctl::set));
     }
 
-    boolean includesRuleset() {
+    /** Whether checks that run nft or iptables are due. */
+    public boolean includesRuleset() {
         return ruleset;
     }
 
-    void addOfRuleset(String where, String what) {
+    /** Adds a difference in nftables or iptables. */
+    public void addOfRuleset(String where, String what) {
         rulesetDiffers = true;
         add(where, what, RESTART_ENGINE);
     }

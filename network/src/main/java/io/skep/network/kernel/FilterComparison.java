@@ -109,13 +109,14 @@ public final class FilterComparison implements AutoCloseable {
         return rest;
     }
 
+    /** Whether a table exists, even an empty one. */
+    public static boolean hasTable(NetworkNamespace namespace, String table) throws IOException {
+        return Programs.run(namespace, "", "nft", "list", "tables").lines().anyMatch(("table " + table)::equals);
+    }
+
     /** Returns the lines of each chain, map and set; none when there is no such table. */
     private static Map<String, List<String>> read(NetworkNamespace namespace, String table) throws IOException {
-        // A table is there even if it is empty.
-        if (!Programs.run(namespace, "", "nft", "list", "tables")
-                .lines()
-                .toList()
-                .contains("table " + table)) {
+        if (!hasTable(namespace, table)) {
             return Map.of();
         }
         Map<String, List<String>> parts = new LinkedHashMap<>();

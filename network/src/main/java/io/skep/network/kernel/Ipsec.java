@@ -483,6 +483,9 @@ public final class Ipsec {
                         wanted.port(),
                         new TreeSet<>(wanted.networks())
                                 .stream().map(String::valueOf).collect(Collectors.joining(", ")));
+        // The routing mesh of an encrypted ingress network is known by these alone.
+        String bySourcePorts =
+                "udp sport %d-%d udp dport %d".formatted(SOURCE_PORT_FIRST, SOURCE_PORT_LAST, wanted.port());
         return begin + """
                 table %s %s {
                  chain out {
@@ -492,12 +495,13 @@ public final class Ipsec {
                  chain last {
                   type filter hook output priority filter; policy accept;
                   %s rt ipsec missing drop
+                  %s rt ipsec missing drop
                  }
                  chain in {
                   type filter hook input priority raw; policy accept;
                   meta secpath missing %s drop
                  }
                 }
-                """.formatted(family, TABLE, packets, MARK, packets, packets);
+                """.formatted(family, TABLE, packets, MARK, packets, bySourcePorts, packets);
     }
 }

@@ -87,12 +87,7 @@ public final class Tunnels {
                     message.attribute(VXLAN_GROUP6, new byte[16]);
                 }
                 if (encrypted) {
-                    message.attribute(
-                            VXLAN_SOURCE_PORTS,
-                            ByteBuffer.allocate(4)
-                                    .putShort((short) Ipsec.SOURCE_PORT_FIRST)
-                                    .putShort((short) Ipsec.SOURCE_PORT_LAST)
-                                    .array());
+                    useEncryptedSourcePorts(message);
                 }
                 message.end(data).end(info);
                 netlink.change(message, "make the link " + name + " to other hosts (VXLAN " + identifier + ")");
@@ -101,6 +96,16 @@ public final class Tunnels {
             }
             return true;
         });
+    }
+
+    /** Has a new VXLAN link send from the UDP ports that {@link Ipsec} never lets out in the clear. */
+    static void useEncryptedSourcePorts(NetlinkMessage message) {
+        message.attribute(
+                VXLAN_SOURCE_PORTS,
+                ByteBuffer.allocate(4)
+                        .putShort((short) Ipsec.SOURCE_PORT_FIRST)
+                        .putShort((short) Ipsec.SOURCE_PORT_LAST)
+                        .array());
     }
 
     /** Tells a link where an address is; what it was told before of the same address is replaced. */

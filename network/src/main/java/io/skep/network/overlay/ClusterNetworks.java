@@ -14,6 +14,7 @@ import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.Tunnels;
 import io.skep.network.overlay.JoinedNetwork.Told;
 import io.skep.network.probe.ProbeTargets;
+import io.skep.network.service.KernelServiceNetwork;
 import io.skep.network.service.ServiceNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -64,6 +65,7 @@ public final class ClusterNetworks implements AutoCloseable {
     private static final String NETWORK = "overlay-";
     private static final String INGRESS = "ingress-";
     private static final String BALANCER = "balancer";
+    private static final String MESH_TABLE = "ip skep_mesh";
 
     /** How long changes are collected before it is looked which hosts matter. */
     private static final int WATCH_MILLIS = 100;
@@ -247,7 +249,7 @@ public final class ClusterNetworks implements AutoCloseable {
             NetworkNamespace.delete(file);
             join(ingress, endpoint, NetworkNamespace.create(file));
         }
-        if (there) {
+        if (there && FilterComparison.hasTable(host, MESH_TABLE)) {
             // The mesh of the earlier process works on until other nodes have told what they know.
             entranceWaits = true;
             whenSettled("publish ports", this::openWaitingEntrance);
@@ -996,9 +998,22 @@ public final class ClusterNetworks implements AutoCloseable {
             encrypted.compare(comparison);
             if (!differences.isRepairing()) {
                 compareLeftovers(differences, files);
+            } else if (entranceWaits) {
+                differences.reconcile("routing mesh", () -> compareWaitingMesh(differences), this::openWaitingEntrance);
             }
         }
         services.compare(comparison);
+    }
+
+    /** There is no reason to keep the mesh of an earlier process once it is broken. */
+    private void compareWaitingMesh(Differences differences) throws IOException {
+        String where = "published ports of services";
+        for (String link : KernelServiceNetwork.LINKS) {
+            differences.inventory(host).compareLink(differences, where, link, List.of(), Differences.RESTART_ENGINE);
+        }
+        if (differences.includesRuleset() && !FilterComparison.hasTable(host, MESH_TABLE)) {
+            differences.addOfRuleset(where, "all rules are missing (nftables, table " + MESH_TABLE + ")");
+        }
     }
 
     private void compareLeftovers(Differences differences, Set<Path> wanted) throws IOException {

@@ -184,6 +184,45 @@ class ApiVersionsTest {
     }
 
     @Test
+    void anImageIsMountedReadOnlyAndOutlivesItsName() throws Exception {
+        Path files = Files.createDirectories(served.folder.resolve("files/sub"));
+        Files.writeString(files.resolve("word"), "honey");
+        Path archive = served.folder.resolve("files.tar");
+        assertThat(new ProcessBuilder("tar", "-C", served.folder + "/files", "-cf", archive.toString(), ".")
+                        .start()
+                        .waitFor())
+                .isZero();
+        docker.ok("import", archive.toString(), "data");
+        docker.ok(
+                "create",
+                "--name=reader",
+                "--network=none",
+                "--mount=type=image,source=data,target=/all",
+                "--mount=type=image,source=data,target=/part,image-subpath=sub",
+                "bb",
+                "sh",
+                "-c",
+                "cat /all/sub/word /part/word; echo x >/all/new");
+
+        assertThat(docker.run("rmi", "data").err()).contains("is using its referenced image");
+        docker.ok("rmi", "--force", "data");
+        DockerCli.Result run = docker.run("start", "--attach", "reader");
+        assertThat(run.out()).isEqualTo("honeyhoney");
+        assertThat(run.err()).contains("Read-only file system");
+        assertThat(docker.ok("cp", "reader:/part/word", "-")).contains("honey");
+        assertThat(get("/containers/reader/json")).contains("'Type':'image','Name':'data'", "'RW':false");
+        docker.ok("rm", "reader");
+        assertThat(Files.readString(Path.of("/proc/self/mountinfo"))).doesNotContain(served.folder + "/run/mounts");
+
+        assertThat(docker.run("create", "--mount=type=image,source=absent,target=/x", "bb").err())
+                .contains("No such image: absent");
+        assertThat(docker.run("create", "--mount=type=image,source=bb,target=/x,image-subpath=a/../..", "bb").err())
+                .contains("subpath must be a relative path within the image");
+        assertThat(post("/v1.47/containers/create", "{'Image':'bb','HostConfig':{'Mounts':[{'Type':'image'}]}}"))
+                .contains("needs API v1.48");
+    }
+
+    @Test
     void olderClientsAreRejectedBelowTheConfiguredMinimum() throws Exception {
         Path folder = Files.createDirectory(served.folder.resolve("strict"));
         EngineInfo info =

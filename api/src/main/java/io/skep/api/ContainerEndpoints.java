@@ -97,11 +97,6 @@ final class ContainerEndpoints {
             throw new ApiException(400, "Mount type \"Image\" needs API v1.48 or newer");
         }
         if (!call.version().hasLegacyFields()) {
-            if (!asked.getConfig().getMacAddress().isEmpty()) {
-                throw new ApiException(
-                        400,
-                        "container-wide MAC address no longer supported; use endpoint-specific MAC address instead");
-            }
             host.getResourcesBuilder().clearKernelMemoryTcp();
         }
         if (host.getResources().hasPidsLimit() && host.getResources().getPidsLimit() <= 0) {
@@ -118,15 +113,20 @@ final class ContainerEndpoints {
         if (host.getNetworkMode().equals("host") && (host.getPortBindingsCount() > 0 || host.getPublishAllPorts())) {
             warnings.add("Published ports are discarded when using host network mode");
         }
-        warnings.addAll(deprecations(host.build(), call.version()));
+        warnings.addAll(deprecations(asked.getConfig(), host.build(), call.version()));
         return Reply.json(201, JsonOut.object(out -> {
             out.text("Id", made.id());
             out.texts("Warnings", warnings);
         }));
     }
 
-    private static List<String> deprecations(HostConfig host, ApiVersion version) {
+    private static List<String> deprecations(Config config, HostConfig host, ApiVersion version) {
         List<String> warnings = new ArrayList<>();
+        // API 1.52 removed it, but docker-py sends it whatever version it negotiated.
+        if (!version.hasLegacyFields() && !config.getMacAddress().isEmpty()) {
+            warnings.add(
+                    "The container-wide MacAddress field is deprecated; use endpoint-specific MAC address instead");
+        }
         if (!version.before(1, 48)
                 && !host.getVolumeDriver().isEmpty()
                 && host.getMountsList().stream()

@@ -110,7 +110,7 @@ class ApiVersionsTest {
         assertThat(get("/v1.52/containers/idle/stats?stream=0&one-shot=1")).contains("'os_type':'linux'");
         assertThat(get("/v1.51/containers/idle/stats?stream=0&one-shot=1")).doesNotContain("os_type");
         assertThat(post("/v1.52/containers/create", "{'Image':'bb','MacAddress':'02:42:00:00:00:01'}"))
-                .startsWith("400")
+                .startsWith("201")
                 .contains("use endpoint-specific MAC address");
         assertThat(get("/v1.49/info")).contains("'FirewallBackend':{'Driver':'nftables'}");
         assertThat(get("/v1.48/info")).doesNotContain("FirewallBackend");
@@ -214,9 +214,11 @@ class ApiVersionsTest {
         docker.ok("rm", "reader");
         assertThat(Files.readString(Path.of("/proc/self/mountinfo"))).doesNotContain(served.folder + "/run/mounts");
 
-        assertThat(docker.run("create", "--mount=type=image,source=absent,target=/x", "bb").err())
+        assertThat(docker.run("create", "--mount=type=image,source=absent,target=/x", "bb")
+                        .err())
                 .contains("No such image: absent");
-        assertThat(docker.run("create", "--mount=type=image,source=bb,target=/x,image-subpath=a/../..", "bb").err())
+        assertThat(docker.run("create", "--mount=type=image,source=bb,target=/x,image-subpath=a/../..", "bb")
+                        .err())
                 .contains("subpath must be a relative path within the image");
         assertThat(post("/v1.47/containers/create", "{'Image':'bb','HostConfig':{'Mounts':[{'Type':'image'}]}}"))
                 .contains("needs API v1.48");

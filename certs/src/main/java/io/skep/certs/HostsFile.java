@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * The list of a fleet's machines: one per line, its name and then its addresses, with spaces, commas or semicolons
- * between. What follows a {@code #} is a comment; empty lines are passed over, and so is a first line of titles.
+ * between; cells may be quoted, as in CSV. What follows a {@code #} is a comment; empty lines are passed over, and so is a first line of titles.
  *
  * <p>Lines in the order of {@code /etc/hosts}, an IP address and then names, are read as such: the first name is the
  * machine's, and several lines may give it an address each. What such a file says of its own machine is passed over.
@@ -39,26 +39,25 @@ public final class HostsFile {
     private static final Pattern SEPARATOR = Pattern.compile("[\\s,;]+");
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9]+(\\.[0-9]+){3}|\\[?[0-9A-Fa-f]*:[0-9A-Fa-f:.]*]?");
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9]([A-Za-z0-9.-]{0,61}[A-Za-z0-9])?");
-    /** What the columns of a list are called. */
-    private static final Set<String> TITLES = Set.of(
-            "name",
-            "host",
-            "hostname",
-            "machine",
-            "node",
-            "board",
-            "server",
-            "ip",
-            "ipv4",
-            "ipv6",
-            "dns",
-            "fqdn",
-            "address",
-            "addresses",
-            "ip-address",
-            "ip_address",
-            "alias",
-            "aliases");
+    /** A quoted CSV cell, or a bare word. */
+    private static final Pattern CELL = Pattern.compile("\"([^\"]*)\"|[^\\s,;\"]+");
+
+    /** An IP address, or a DNS name with a domain. */
+    private static final Pattern QUALIFIED = Pattern.compile(".*[^.][.][^.].*|.*:.*:.*");
+
+    /** Excel's line that declares the separator. */
+    private static final Pattern SEPARATOR_LINE = Pattern.compile("(?i)\\s*\"?sep=.\"?\\s*");
+
+    /** The words of common column titles. */
+    private static final Set<String> TITLES = Set.of(("name host hostname machine node board server computer device"
+                    + " ip ipv4 ipv6 dns fqdn address addresses alias aliases"
+                    + " rechner rechnername gerät adresse adressen nom hôte adresses nombre equipo dirección"
+                    + " nome indirizzo endereço naam adres")
+            .split(" "));
+
+    private static final Pattern TITLE_SEPARATOR = Pattern.compile("[\\s_-]+");
+
+    private record Row(int number, List<String> words) {}
 
     /** By name in small letters. */
     private final Map<String, Machine> machines = new LinkedHashMap<>();
@@ -89,23 +88,23 @@ public final class HostsFile {
 
     static List<Machine> parse(String text, String what) throws CredentialException {
         HostsFile file = new HostsFile();
+        List<Row> rows = new ArrayList<>();
         int number = 0;
-        boolean first = true;
-        for (String raw : text.split("\r?\n|\r", -1)) {
+        for (String line : text.split("\r?\n|\r", -1)) {
             number++;
-            int comment = raw.indexOf('#');
-            List<String> words = SEPARATOR
-                    .splitAsStream(comment < 0 ? raw : raw.substring(0, comment))
-                    .filter(word -> !word.isEmpty())
-                    .toList();
-            if (!words.isEmpty() && !(first && isTitles(words))) {
-                try {
-                    file.add(words, number);
-                } catch (CredentialException e) {
-                    throw new CredentialException(what + ", line " + number + ": " + e.getMessage(), e);
-                }
+            List<String> words = words(line);
+            boolean heading = rows.isEmpty() && (SEPARATOR_LINE.matcher(line).matches() || isTitles(words));
+            if (!words.isEmpty() && !heading) {
+                rows.add(new Row(number, words));
             }
-            first = first && words.isEmpty();
+        }
+        rejectUnknownTitles(rows, what);
+        for (Row row : rows) {
+            try {
+                file.add(row.words(), row.number());
+            } catch (CredentialException e) {
+                throw new CredentialException(what + ", line " + row.number() + ": " + e.getMessage(), e);
+            }
         }
         if (file.machines.isEmpty()) {
             throw new CredentialException(what + " names no machine; write one line per machine: NAME ADDRESS…");
@@ -113,8 +112,46 @@ public final class HostsFile {
         return List.copyOf(file.machines.values());
     }
 
+    /** Splits a line. A quoted cell may hold several addresses, but a quoted name stays whole. */
+    private static List<String> words(String line) {
+        int comment = line.indexOf('#');
+        List<String> cells = CELL.matcher(comment < 0 ? line : line.substring(0, comment))
+                .results()
+                .map(cell -> (cell.group(1) == null ? cell.group() : cell.group(1)).strip())
+                .filter(cell -> !cell.isEmpty())
+                .toList();
+        List<String> words = new ArrayList<>();
+        for (String cell : cells) {
+            if (words.isEmpty() && cells.size() > 1) {
+                words.add(cell);
+            } else {
+                SEPARATOR.splitAsStream(cell).filter(word -> !word.isEmpty()).forEach(words::add);
+            }
+        }
+        return words;
+    }
+
     private static boolean isTitles(List<String> words) {
-        return words.size() > 1 && words.stream().allMatch(word -> TITLES.contains(word.toLowerCase(Locale.ROOT)));
+        return words.size() > 1
+                && words.stream()
+                        .flatMap(TITLE_SEPARATOR::splitAsStream)
+                        .allMatch(word -> TITLES.contains(word.toLowerCase(Locale.ROOT)));
+    }
+
+    /** Unknown titles would be read as a machine with a short DNS name, and get a certificate. */
+    private static void rejectUnknownTitles(List<Row> rows, String what) throws CredentialException {
+        if (rows.size() > 1 && !looksLikeMachine(rows.getFirst()) && looksLikeMachine(rows.getLast())) {
+            Row first = rows.getFirst();
+            throw new CredentialException(what + ", line " + first.number() + ": \"" + String.join(" ", first.words())
+                    + "\" looks like a title, not a machine; if it is one, start the line with # (all columns after"
+                    + " the name are read as addresses); if not, add the machine's IP address or full DNS name");
+        }
+    }
+
+    private static boolean looksLikeMachine(Row row) {
+        String name = row.words().getFirst().toLowerCase(Locale.ROOT);
+        return row.words().stream().anyMatch(word -> QUALIFIED.matcher(word).matches())
+                || row.words().stream().skip(1).anyMatch(word -> word.toLowerCase(Locale.ROOT).startsWith(name));
     }
 
     private void add(List<String> words, int number) throws CredentialException {

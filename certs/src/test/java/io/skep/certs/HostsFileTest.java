@@ -64,6 +64,9 @@ class HostsFileTest {
                 "Name Address\noak *.lan 10.0.0.11 10.0.0.11",
                 "\n# boards\nHostname;IP\noak;*.lan;10.0.0.11",
                 "oak, *.lan, 10.0.0.11,",
+                "\"Host name\",\"IP address\"\n\"oak\",\"*.lan\",\"10.0.0.11\",\"\"",
+                "sep=;\nRechner;IP-Adresse\n;\n\"# shelf\";\noak;\"*.lan, 10.0.0.11\"",
+                "\"oak *.lan 10.0.0.11\"",
             })
     void listsAsPeopleHaveThem(String text) throws Exception {
         assertThat(HostsFile.parse(text, "hosts"))
@@ -88,6 +91,7 @@ class HostsFileTest {
                 "a|hosts, line 2: a has no address; write: NAME ADDRESS [ADDRESS…]",
                 "a/b 10.0.0.1|hosts, line 2: \"a/b\" is no name for a machine",
                 ".. 10.0.0.1|hosts, line 2: \"..\" is no name for a machine",
+                "\"my pi\";10.0.0.2|hosts, line 2: \"my pi\" is no name for a machine",
                 "ca 10.0.0.1|hosts, line 2: \"ca\" names the authority itself",
                 "a 10.0.0.1:2376|hosts, line 2: \"10.0.0.1:2376\" cannot stand in a certificate: write it without the port",
                 "a tcp://b|hosts, line 2: \"tcp://b\" cannot stand in a certificate: write it without the protocol",
@@ -108,6 +112,19 @@ class HostsFileTest {
         assertThatThrownBy(() -> HostsFile.parse("first 10.0.0.1\n" + line + "\n", "hosts"))
                 .isInstanceOf(CredentialException.class)
                 .hasMessageStartingWith(message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Kone;Osoite", "Name;IP;Location", "Inventory"})
+    void anUnknownTitleIsNamedInsteadOfCertified(String title) {
+        assertThatThrownBy(() -> HostsFile.parse(title + "\noak;10.0.0.11\n", "hosts"))
+                .hasMessageStartingWith("hosts, line 1: \"" + title.replace(';', ' ') + "\" looks like a title");
+    }
+
+    @Test
+    void aFirstMachineWithAShortNameIsNoTitle() throws Exception {
+        assertThat(HostsFile.parse("nas nas\noak 10.0.0.11\n", "hosts")).hasSize(2);
+        assertThat(HostsFile.parse("one oak\ntwo elm\n", "hosts")).hasSize(2);
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.skep.certs.CredentialException;
 import io.skep.certs.NodeCredentials;
+import io.skep.certs.PeerClock;
 import io.skep.certs.TrustRoot;
 import io.skep.wire.IssuanceStatus;
 import io.skep.wire.NodeDescription;
@@ -40,6 +41,7 @@ public final class Agent implements AutoCloseable {
     private final Supplier<NodeDescription> description;
     private final AgentListener listener;
     private final InstantSource clock;
+    private final PeerClock managerClock;
     private final CertificateRenewal renewal;
     private final ScheduledThreadPoolExecutor serial;
     private final AgentCore core;
@@ -68,6 +70,7 @@ public final class Agent implements AutoCloseable {
         this.listener = listener;
         this.clock = clock;
         ManagerChannels channels = new ManagerChannels(version, runner.unavailable(), clock);
+        managerClock = channels.managerClock();
         renewal = new CertificateRenewal(credentials, managers, channels, clock, random);
         serial = new ScheduledThreadPoolExecutor(
                 1, Thread.ofVirtual().name("agent").factory());
@@ -131,6 +134,16 @@ public final class Agent implements AutoCloseable {
         renewal.managerAnswers();
     }
 
+    /** Connects again without a delay, because this node or a manager has a new address. */
+    public void reconnect() {
+        core.reconnect();
+    }
+
+    /** Returns how far this node's clock is ahead of its manager's; zero if that is not known. */
+    public Duration clockSkew() {
+        return managerClock.skew();
+    }
+
     /** Returns, for users, why its certificate keeps this node out of its swarm; empty when it does not. */
     public String certificateProblem() {
         return renewal.problem();
@@ -186,6 +199,9 @@ public final class Agent implements AutoCloseable {
         public void disconnected(boolean registered, Status status) {
             if (status.getCode() == Status.Code.PERMISSION_DENIED) {
                 renewal.managerAnswers();
+                if (String.valueOf(status.getDescription()).contains("has expired and must be renewed")) {
+                    renewal.rejectedAsExpired();
+                }
             }
             listener.disconnected(registered, status);
         }

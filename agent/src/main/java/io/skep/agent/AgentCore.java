@@ -1,6 +1,7 @@
 package io.skep.agent;
 
 import io.grpc.Status;
+import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.Peer;
 import io.skep.wire.SessionMessage;
@@ -92,6 +93,19 @@ public final class AgentCore {
         });
     }
 
+    /** Connects again without a delay, because this node or a manager has a new address. */
+    public void reconnect() {
+        give(() -> {
+            backoff.reset();
+            preferredFailed = false;
+            if (session != null) {
+                session.inner.end();
+            } else if (reconnect != null && reconnect.cancel(false)) {
+                connect();
+            }
+        });
+    }
+
     /** Sends the description of the node to the manager if it has changed. */
     public void refreshDescription() {
         give(() -> {
@@ -179,6 +193,12 @@ public final class AgentCore {
         }
         if (isStale(end.status())) {
             sessionId = "";
+        }
+        if (end.status().getCode() == Status.Code.ALREADY_EXISTS) {
+            // Another host is connected as this node, and runs its tasks.
+            assignments.apply(AssignmentsMessage.newBuilder()
+                    .setType(AssignmentsMessage.Type.COMPLETE)
+                    .build());
         }
         preferredFailed = toPreferred && !end.registered() && !end.status().isOk();
         if (end.registered()) {

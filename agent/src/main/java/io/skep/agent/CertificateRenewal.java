@@ -26,15 +26,21 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the certificate of this node valid and of the right role.
  *
- * <p>Renews at a random point between a half and four fifths of its life, at once when it has expired, and half a
- * second after a manager asked for it or gave the node another role. While another role is expected, a certificate of
- * the old one counts as a failure; failures are repeated after a growing delay for ever, or when an expired certificate
- * has kept a manager that answers from taking the node.
+ * <p>Renews at a random point between a half and four fifths of its life, at once when it has expired or was issued by
+ * a clock that was ahead, and half a second after a manager asked for it or gave the node another role. While another
+ * role is expected, a certificate of the old one counts as a failure; failures are repeated after a growing delay for
+ * ever, or when an expired certificate has kept a manager that answers from taking the node.
  *
  * <p>One virtual thread runs {@link #run}; the other methods may be called by any thread.
  */
 final class CertificateRenewal {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateRenewal.class);
+
+    /** Timers do not follow a clock that is set, so it is read this often. */
+    private static final Duration CLOCK_CHECK = Duration.ofSeconds(2);
+
+    private static final Duration CLOCK_STEP = Duration.ofMinutes(1);
+    private static final Duration REJECTED_INTERVAL = Duration.ofMinutes(1);
 
     private final LiveCredentials credentials;
     private final KnownManagers managers;
@@ -44,6 +50,7 @@ final class CertificateRenewal {
     private final Stop stop = new Stop();
     private final BlockingQueue<Boolean> wakes = new ArrayBlockingQueue<>(1);
     private final BlockingQueue<Boolean> chances = new ArrayBlockingQueue<>(1);
+    private volatile long rejectedNanos = System.nanoTime() - REJECTED_INTERVAL.toNanos();
     private volatile boolean forced;
     private volatile boolean failing;
     private volatile @Nullable NodeRole expectedRole;
@@ -67,6 +74,19 @@ final class CertificateRenewal {
         wakes.offer(true);
     }
 
+    /**
+     * A manager says that the certificate has expired, which this node cannot see if its own clock is behind. Counts
+     * once a minute, because the wrong clock may be that manager's, and then a new certificate does not help.
+     */
+    void rejectedAsExpired() {
+        long now = System.nanoTime();
+        if (now - rejectedNanos >= REJECTED_INTERVAL.toNanos()) {
+            rejectedNanos = now;
+            force();
+            chances.offer(true);
+        }
+    }
+
     /** A manager answers: if the certificate has expired meanwhile, the next try need not wait any longer. */
     void managerAnswers() {
         if (clock.instant().isAfter(credentials.current().leaf().getNotAfter().toInstant())) {
@@ -88,6 +108,10 @@ final class CertificateRenewal {
     String problem() {
         NodeCredentials now = credentials.current();
         Instant end = now.leaf().getNotAfter().toInstant();
+        if (channels.managerClock().instant().filter(end::isAfter).isPresent()) {
+            // Only this node's clock says that it has expired, which is reported as clock skew.
+            return "";
+        }
         // Managers are among those of Skep only, and must not be told to leave.
         if (!failing
                 || now.identity().role() != NodeRole.WORKER
@@ -101,16 +125,18 @@ final class CertificateRenewal {
     /** Renews until the thread is interrupted. */
     void run() throws InterruptedException {
         int failures = 0;
+        Instant due = RenewalSchedule.next(credentials.current().leaf(), random);
         while (true) {
-            if (failures == 0) {
-                awaitDue(RenewalSchedule.next(credentials.current().leaf(), random));
-            } else {
-                chances.poll(RenewalSchedule.retryDelay(failures, random).toMillis(), TimeUnit.MILLISECONDS);
+            if (failures > 0) {
+                awaitRetry(RenewalSchedule.retryDelay(failures, random));
             }
+            awaitDue(due);
             try {
                 renew();
-                failures = 0;
                 failing = false;
+                due = RenewalSchedule.next(credentials.current().leaf(), random);
+                // Clocks that disagree can make the new certificate due at once, and the next one too.
+                failures = isDue(due) ? failures + 1 : 0;
             } catch (StatusRuntimeException | CredentialException | IOException e) {
                 failing = true;
                 String problem = problem();
@@ -123,13 +149,37 @@ final class CertificateRenewal {
         }
     }
 
+    /** Waits for the delay, for a manager that answers, or for the clock to be set. */
+    private void awaitRetry(Duration delay) throws InterruptedException {
+        Instant start = clock.instant();
+        long startNanos = System.nanoTime();
+        while (true) {
+            Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
+            Duration step =
+                    Duration.between(start.plus(waited), clock.instant()).abs();
+            long left = Math.min(delay.minus(waited).toMillis(), CLOCK_CHECK.toMillis());
+            if (left <= 0 || step.compareTo(CLOCK_STEP) > 0 || chances.poll(left, TimeUnit.MILLISECONDS) != null) {
+                return;
+            }
+        }
+    }
+
     private void awaitDue(Instant due) throws InterruptedException {
-        while (!forced && expectedRole == null && clock.instant().isBefore(due)) {
-            wakes.poll(Duration.between(clock.instant(), due).toMillis() + 1, TimeUnit.MILLISECONDS);
+        while (!forced && expectedRole == null && !isDue(due)) {
+            wakes.poll(CLOCK_CHECK.toMillis(), TimeUnit.MILLISECONDS);
         }
         if (forced || expectedRole != null) {
             stop.await(RenewalSchedule.FORCED_DELAY);
         }
+    }
+
+    private boolean isDue(Instant due) {
+        Instant now = clock.instant();
+        Instant start = credentials.current().leaf().getNotBefore().toInstant();
+        // The manager's clock must agree: if only this one is behind, a new certificate would start even later.
+        boolean futureDated = now.isBefore(start)
+                && channels.managerClock().instant().filter(start::isAfter).isPresent();
+        return futureDated || !now.isBefore(due);
     }
 
     private void renew() throws CredentialException, IOException, InterruptedException {
@@ -178,7 +228,7 @@ final class CertificateRenewal {
                 throw e;
             }
             credentials.change(current -> {
-                NodeCredentials accepted = NodeCredentials.accept(root, chain, request, now);
+                NodeCredentials accepted = NodeCredentials.acceptFromManager(root, chain, request, now);
                 return new NodeCredentials(
                         root,
                         accepted.identity(),

@@ -108,12 +108,12 @@ public final class Enrolment {
         NodeCredentials credentials = attempt(address, () -> channels.anonymous(address, root), channel -> {
             CertificateRequest request = CertificateRequest.generate();
             ByteString chain = calls(channel).certify(request, tokenText, availability);
-            return NodeCredentials.accept(root, chain, request, clock.instant());
+            return NodeCredentials.acceptFromManager(root, chain, request, clock.instant());
         });
         if (!credentials.identity().isManager()) {
             return new Enrolled(credentials, null, 0);
         }
-        TlsIdentity identity = new TlsIdentity(TlsMaterial.of(credentials), clock);
+        TlsIdentity identity = TlsIdentity.ofNode(TlsMaterial.of(credentials), clock);
         GetUnlockKeyResponse response = attempt(
                 address,
                 () -> channels.authenticated(address, identity, NodeIdentity.AUTHORITY_NAME),
@@ -144,7 +144,7 @@ public final class Enrolment {
         ManagedChannel channel;
         try {
             channel = channels.authenticated(
-                    address, new TlsIdentity(TlsMaterial.of(identity), clock), NodeIdentity.MANAGER_NAME);
+                    address, TlsIdentity.ofNode(TlsMaterial.of(identity), clock), NodeIdentity.MANAGER_NAME);
         } catch (SSLException e) {
             throw new IllegalStateException("this JDK has no TLS", e);
         }

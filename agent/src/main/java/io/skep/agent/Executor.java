@@ -21,7 +21,8 @@ public interface Executor {
     List<PluginDescription> drivers();
 
     /**
-     * Takes note of how this node is reached, and reaches managers; called before all that follows.
+     * Takes note of how this node is reached, and reaches managers; called again when its addresses change. Until the
+     * first call the node stays out of the networks of its cluster.
      *
      * @param places for containers that are no tasks and want to be in networks of the swarm
      * @param managers for all else that they are asked

@@ -42,7 +42,7 @@ public final class LiveCredentials {
         this.store = store;
         this.current = initial;
         this.unlockKey = unlockKey;
-        this.tls = new TlsIdentity(TlsMaterial.of(initial), clock);
+        this.tls = TlsIdentity.ofNode(TlsMaterial.of(initial), clock);
     }
 
     public NodeCredentials current() {

@@ -14,6 +14,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.skep.certs.NodeIdentity;
+import io.skep.certs.PeerClock;
 import io.skep.certs.TlsIdentity;
 import io.skep.certs.TlsMaterial;
 import io.skep.certs.TrustRoot;
@@ -47,6 +48,7 @@ public final class ManagerChannels {
 
     private final Metadata metadata = new Metadata();
     private final InstantSource clock;
+    private final PeerClock managerClock;
 
     /**
      * Opens channels for a node.
@@ -56,10 +58,16 @@ public final class ManagerChannels {
      */
     public ManagerChannels(String version, String withoutExecutor, InstantSource clock) {
         this.clock = clock;
+        this.managerClock = new PeerClock(clock);
         metadata.put(SKEP_NODE, version);
         if (!withoutExecutor.isEmpty()) {
             metadata.put(SKEP_WITHOUT_EXECUTOR, withoutExecutor);
         }
+    }
+
+    /** The time of the manager that answered last on one of these channels. */
+    PeerClock managerClock() {
+        return managerClock;
     }
 
     /** Leads to managers of the own cluster, and proves there who this node is. */
@@ -83,7 +91,7 @@ public final class ManagerChannels {
 
     /** Trusts a manager of the root, and shows no certificate. */
     ManagedChannel anonymous(String address, TrustRoot root) throws SSLException {
-        TlsIdentity identity = new TlsIdentity(TlsMaterial.anonymous(root), clock);
+        TlsIdentity identity = TlsIdentity.ofNode(TlsMaterial.anonymous(root), clock);
         return open(
                 address,
                 NodeIdentity.AUTHORITY_NAME,
@@ -133,22 +141,23 @@ public final class ManagerChannels {
 
     private ManagedChannel open(String address, String name, SslContext tls) {
         InetSocketAddress target = parse(address);
+        TlsFailure failure = new TlsFailure();
         return NettyChannelBuilder.forAddress(target)
                 .overrideAuthority(name)
                 .usePlaintext()
                 .eventLoopGroup(ManagerSockets.LOOP)
-                .channelFactory(() -> secured(tls, name, target.getPort()))
-                .intercept(MetadataUtils.newAttachHeadersInterceptor(metadata))
+                .channelFactory(() -> secured(tls, name, target.getPort(), failure))
+                .intercept(MetadataUtils.newAttachHeadersInterceptor(metadata), managerClock, failure)
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
                 .disableRetry()
                 .directExecutor()
                 .build();
     }
 
-    private static Channel secured(SslContext tls, String name, int port) {
+    private static Channel secured(SslContext tls, String name, int port, TlsFailure failure) {
         Channel channel = ManagerSockets.open();
         SslHandler handler = tls.newHandler(channel.alloc(), name, port);
-        channel.pipeline().addLast(handler);
+        channel.pipeline().addLast(handler, failure.recorder());
         return channel;
     }
 

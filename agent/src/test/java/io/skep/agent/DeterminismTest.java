@@ -34,7 +34,8 @@ class DeterminismTest {
             "ManagerChannels",
             "ManagerNetworkPlaces",
             "ManagerSockets",
-            "Stop");
+            "Stop",
+            "TlsFailure");
 
     private static final Pattern FORBIDDEN = Pattern.compile(String.join(
             "|",

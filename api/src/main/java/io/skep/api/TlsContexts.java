@@ -21,7 +21,13 @@ public final class TlsContexts {
      * @throws SSLException when the key does not fit, or a certificate cannot be used
      */
     public static SslContext server(TlsMaterial material, boolean verifyClients) throws SSLException {
-        TlsIdentity identity = new TlsIdentity(material, InstantSource.system());
+        return server(material, verifyClients, InstantSource.system());
+    }
+
+    /** As {@link #server(TlsMaterial, boolean)}, with the clock that client certificates are checked against. */
+    public static SslContext server(TlsMaterial material, boolean verifyClients, InstantSource clock)
+            throws SSLException {
+        TlsIdentity identity = new TlsIdentity(material, clock);
         SslContextBuilder builder = SslContextBuilder.forServer(identity.keyManager())
                 .sslProvider(SslProvider.JDK)
                 .protocols("TLSv1.3", "TLSv1.2")

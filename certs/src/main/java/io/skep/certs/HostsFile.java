@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * The list of a fleet's machines: one per line, its name and then its addresses, with spaces, commas or semicolons
- * between; cells may be quoted, as in CSV. What follows a {@code #} is a comment; empty lines are passed over, and so is a first line of titles.
+ * between; cells may be quoted, as in CSV. What follows a {@code #} is a comment; empty lines are passed over, and so
+ * is a first line of titles.
  *
  * <p>Lines in the order of {@code /etc/hosts}, an IP address and then names, are read as such: the first name is the
  * machine's, and several lines may give it an address each. What such a file says of its own machine is passed over.
@@ -151,7 +152,9 @@ public final class HostsFile {
     private static boolean looksLikeMachine(Row row) {
         String name = row.words().getFirst().toLowerCase(Locale.ROOT);
         return row.words().stream().anyMatch(word -> QUALIFIED.matcher(word).matches())
-                || row.words().stream().skip(1).anyMatch(word -> word.toLowerCase(Locale.ROOT).startsWith(name));
+                || row.words().stream()
+                        .skip(1)
+                        .anyMatch(word -> word.toLowerCase(Locale.ROOT).startsWith(name));
     }
 
     private void add(List<String> words, int number) throws CredentialException {

@@ -39,8 +39,20 @@ public record NodeCredentials(
      */
     public static NodeCredentials accept(TrustRoot root, ByteString chainPem, CertificateRequest request, Instant now)
             throws CredentialException {
+        return accept(root, chainPem, request, now, TrustPath.Start.ENFORCED);
+    }
+
+    /** As {@link #accept}, for a certificate from another host, whose clock may be ahead of this one. */
+    public static NodeCredentials acceptFromManager(
+            TrustRoot root, ByteString chainPem, CertificateRequest request, Instant now) throws CredentialException {
+        return accept(root, chainPem, request, now, TrustPath.Start.IGNORED);
+    }
+
+    private static NodeCredentials accept(
+            TrustRoot root, ByteString chainPem, CertificateRequest request, Instant now, TrustPath.Start start)
+            throws CredentialException {
         List<X509Certificate> chain = Certificates.parse(chainPem, "the issued certificate");
-        NodeIdentity identity = check(root, chain, now);
+        NodeIdentity identity = check(root, chain, now, start);
         if (!chain.getFirst().getPublicKey().equals(request.publicKey())) {
             throw new CredentialException("the issued certificate is not of the key that was handed in");
         }
@@ -50,7 +62,7 @@ public record NodeCredentials(
     /** These credentials with a new certificate; the unlock key's version and the secrets stay. */
     public NodeCredentials renewed(ByteString chainPem, CertificateRequest request, Instant now)
             throws CredentialException {
-        NodeCredentials next = accept(root, chainPem, request, now);
+        NodeCredentials next = acceptFromManager(root, chainPem, request, now);
         return new NodeCredentials(root, next.identity, next.chain, next.privateKey, keyEncryptionVersion, secrets);
     }
 
@@ -60,7 +72,7 @@ public record NodeCredentials(
      * @throws CredentialException when the certificate does not lead to that root
      */
     public NodeCredentials withRoot(TrustRoot next, Instant now) throws CredentialException {
-        check(next, chain, now);
+        check(next, chain, now, TrustPath.Start.IGNORED);
         return new NodeCredentials(next, identity, chain, privateKey, keyEncryptionVersion, secrets);
     }
 
@@ -81,10 +93,11 @@ public record NodeCredentials(
         return new NodeCredentials(root, identity, chain, privateKey, keyEncryptionVersion, next);
     }
 
-    private static NodeIdentity check(TrustRoot root, List<X509Certificate> chain, Instant now)
+    private static NodeIdentity check(TrustRoot root, List<X509Certificate> chain, Instant now, TrustPath.Start start)
             throws CredentialException {
         try {
-            List<X509Certificate> path = TrustPath.verify(chain, root.certificates(), now, TrustPath.Purpose.SERVER);
+            List<X509Certificate> path =
+                    TrustPath.verify(chain, root.certificates(), now, start, TrustPath.Purpose.SERVER);
             if (path.size() < 2) {
                 throw new CredentialException("the node's certificate is itself the root");
             }

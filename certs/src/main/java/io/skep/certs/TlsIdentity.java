@@ -35,14 +35,33 @@ public final class TlsIdentity {
     public static final int SESSION_SECONDS = 300;
 
     private final InstantSource clock;
+    private final TrustPath.Start start;
     private volatile Generation generation;
 
     private record Generation(
             long number, TlsMaterial material, @Nullable Generation previous) {}
 
     public TlsIdentity(TlsMaterial initial, InstantSource clock) {
+        this(initial, clock, TrustPath.Start.ENFORCED);
+    }
+
+    private TlsIdentity(TlsMaterial initial, InstantSource clock, TrustPath.Start start) {
         this.clock = clock;
+        this.start = start;
         this.generation = new Generation(0, initial, null);
+    }
+
+    /**
+     * For connections between nodes, where a certificate of the cluster's CA is accepted before its start date. Nodes
+     * must connect with a clock that is behind, and to renew a certificate that was issued while a clock was ahead.
+     */
+    public static TlsIdentity ofNode(TlsMaterial initial, InstantSource clock) {
+        return new TlsIdentity(initial, clock, TrustPath.Start.IGNORED);
+    }
+
+    /** The clock that certificates are checked against. */
+    public InstantSource clock() {
+        return clock;
     }
 
     /** From now on handshakes use this material. */
@@ -185,15 +204,25 @@ public final class TlsIdentity {
                 throw new CertificateException("this trust manager verifies the other side of connections");
             }
             List<X509Certificate> certificates = chain == null ? List.of() : List.of(chain);
-            TrustPath.verify(certificates, generation.material.roots(), dateFor(certificates), purpose);
+            TlsMaterial own = generation.material;
+            Instant now = clock.instant();
+            Instant ownStart = own.chain().isEmpty()
+                    ? now
+                    : own.chain().getFirst().getNotBefore().toInstant();
+            if (start == TrustPath.Start.ENFORCED && now.isBefore(ownStart)) {
+                // This endpoint's own certificate shows that the clock is behind, by an unknown amount.
+                TrustPath.verify(
+                        certificates, own.roots(), dateFor(certificates, ownStart), TrustPath.Start.IGNORED, purpose);
+            } else {
+                TrustPath.verify(certificates, own.roots(), dateFor(certificates, now), start, purpose);
+            }
             if (expectedName != null) {
                 TrustPath.requireName(certificates.getFirst(), expectedName);
             }
         }
 
         /** The date at which the certificates must be good: today, or the last day of one that may have expired. */
-        private Instant dateFor(List<X509Certificate> certificates) {
-            Instant now = clock.instant();
+        private Instant dateFor(List<X509Certificate> certificates, Instant now) {
             if (!evenExpired || certificates.isEmpty()) {
                 return now;
             }

@@ -42,6 +42,13 @@ final class TrustPath {
         }
     }
 
+    /** Whether a certificate is accepted before the start of its validity. */
+    enum Start {
+        ENFORCED,
+        /** A trusted CA has signed the certificate, so it exists; a start in the future only shows a wrong clock. */
+        IGNORED
+    }
+
     private static final int DNS_NAME = 2;
 
     private TrustPath() {}
@@ -52,7 +59,7 @@ final class TrustPath {
      * @return the verified certificates from the leaf to the root; one only if the leaf itself is trusted
      */
     static List<X509Certificate> verify(
-            List<X509Certificate> chain, Collection<X509Certificate> roots, Instant now, Purpose purpose)
+            List<X509Certificate> chain, Collection<X509Certificate> roots, Instant now, Start start, Purpose purpose)
             throws PeerRefusedException {
         if (chain.isEmpty()) {
             throw new PeerRefusedException(PeerRefusal.MISSING, "it showed no certificate");
@@ -60,14 +67,14 @@ final class TrustPath {
         X509Certificate leaf = chain.getFirst();
         List<X509Certificate> path = findRoot(own(chain), roots);
         for (X509Certificate certificate : path) {
-            requireInDate(certificate, now);
+            requireInDate(certificate, now, start);
         }
         X509Certificate root = path.getLast();
         if (path.size() > 1) {
             try {
                 PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(root, null)));
                 parameters.setRevocationEnabled(false);
-                parameters.setDate(Date.from(now));
+                parameters.setDate(Date.from(latestStart(path.subList(0, path.size() - 1), now)));
                 parameters.setSigProvider(EllipticSignatures.providerFor(path));
                 CertPathValidator.getInstance("PKIX")
                         .validate(
@@ -136,13 +143,22 @@ final class TrustPath {
         }
     }
 
-    private static void requireInDate(X509Certificate certificate, Instant now) throws PeerRefusedException {
+    private static Instant latestStart(List<X509Certificate> certificates, Instant now) {
+        return certificates.stream()
+                .map(certificate -> certificate.getNotBefore().toInstant())
+                .reduce(now, (one, other) -> one.isAfter(other) ? one : other);
+    }
+
+    private static void requireInDate(X509Certificate certificate, Instant now, Start start)
+            throws PeerRefusedException {
         Instant notAfter = certificate.getNotAfter().toInstant();
         if (now.isAfter(notAfter)) {
-            throw new PeerRefusedException(PeerRefusal.EXPIRED, quoted(certificate) + " expired on " + notAfter);
+            throw new PeerRefusedException(
+                    PeerRefusal.EXPIRED,
+                    quoted(certificate) + " expired on " + notAfter + " and it is " + now + " here");
         }
         Instant notBefore = certificate.getNotBefore().toInstant();
-        if (now.isBefore(notBefore)) {
+        if (start == Start.ENFORCED && now.isBefore(notBefore)) {
             throw new PeerRefusedException(
                     PeerRefusal.NOT_YET_VALID,
                     quoted(certificate) + " is not valid before " + notBefore + " and it is " + now + " here");

@@ -152,6 +152,35 @@ class TlsIdentityTest {
     }
 
     @Test
+    void nodesIgnoreTheStartOfACertificateButNotItsEnd() throws Exception {
+        TlsMaterial own = TlsMaterial.of(issue(authority, NodeRole.MANAGER, now));
+        X509Certificate[] future = chain(now.plus(Duration.ofDays(400)));
+        X509Certificate[] expired = chain(now.minus(Duration.ofHours(4)));
+
+        TlsIdentity.ofNode(own, CLOCK).clientTrust().checkClientTrusted(future, "EC");
+        TlsIdentity.ofNode(own, InstantSource.fixed(Instant.EPOCH))
+                .clientTrust()
+                .checkClientTrusted(chain(now), "EC");
+        assertThatThrownBy(() -> TlsIdentity.ofNode(own, CLOCK).clientTrust().checkClientTrusted(expired, "EC"))
+                .hasMessageContaining("expired on");
+    }
+
+    @Test
+    void aServerWhoseClockIsBeforeItsOwnCertificateAcceptsNewerClientsButNoExpiredOnes() throws Exception {
+        TlsIdentity server = new TlsIdentity(
+                TlsMaterial.of(issue(authority, NodeRole.MANAGER, now)), InstantSource.fixed(Instant.EPOCH));
+        X509Certificate[] expired = chain(now.minus(Duration.ofHours(4)));
+
+        server.clientTrust().checkClientTrusted(chain(now.plus(Duration.ofDays(3))), "EC");
+        assertThatThrownBy(() -> server.clientTrust().checkClientTrusted(expired, "EC"))
+                .hasMessageContaining("expired on");
+    }
+
+    private X509Certificate[] chain(Instant issued) throws CredentialException {
+        return issue(authority, NodeRole.WORKER, issued).chain().toArray(X509Certificate[]::new);
+    }
+
+    @Test
     void aWorkerDoesNotPassForAManager() throws Exception {
         TlsIdentity worker = identity(NodeRole.WORKER);
         X509Certificate[] workerChain = worker.current().chain().toArray(X509Certificate[]::new);

@@ -17,6 +17,7 @@ import io.skep.daemon.node.FeatureLevelFile;
 import io.skep.daemon.node.LanNames;
 import io.skep.daemon.node.NodeRunner;
 import io.skep.daemon.node.NodeSettings;
+import io.skep.daemon.node.TrustedClock;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.log.SyslogForwarder;
@@ -58,6 +59,7 @@ final class Daemon {
     private static final int PAUSE_NODES_MAX = 100;
     private static final String WITHOUT_EXECUTOR = "Skep runs no containers on this node: ";
     private static final Duration CERTIFICATE_CHECK = Duration.ofSeconds(2);
+    private static final Duration CLOCK_CHECK = Duration.ofSeconds(2);
     private static final Duration LAN_CHECK = Duration.ofSeconds(5);
     private static final Duration EXPIRY_CHECK = Duration.ofHours(1);
 
@@ -128,9 +130,13 @@ final class Daemon {
         DataFolder.create(configuration.execRoot(), "rwx--x--x", "exec-root");
         keep("pidfile", PidFile.write(configuration.pidFile()));
 
+        TrustedClock clock =
+                keep("clock", new TrustedClock(configuration.dataRoot().resolve("clock"), conditions));
+        repeat(CLOCK_CHECK, clock::check);
+
         ServerCertificates serverCertificates = null;
         if (configuration.tls().mode() != TlsMode.OFF) {
-            serverCertificates = ServerCertificates.open(configuration.tls());
+            serverCertificates = ServerCertificates.open(configuration.tls(), clock);
             certificates = serverCertificates;
             repeat(CERTIFICATE_CHECK, serverCertificates::check);
             repeat(EXPIRY_CHECK, serverCertificates::logExpiry);
@@ -138,7 +144,7 @@ final class Daemon {
 
         Engine engine = engine();
         Listeners listeners = keep("listeners", new Listeners(configuration, serviceManager, serverCertificates));
-        NodeRunner node = new NodeRunner(nodeSettings(engine));
+        NodeRunner node = new NodeRunner(nodeSettings(engine, clock));
         ApiServer server =
                 keep("API server", new ApiServer(engineInfo(dataFolder.engineId()), node, engine, auditCopy()));
         // Closed first, so that callers here are still answered while leadership goes to another manager.
@@ -204,7 +210,7 @@ final class Daemon {
         return made;
     }
 
-    private NodeSettings nodeSettings(@Nullable Engine engine) {
+    private NodeSettings nodeSettings(@Nullable Engine engine, TrustedClock clock) {
         Configuration.Swarm swarm = configuration.swarm();
         return new NodeSettings(
                 configuration.dataRoot(),
@@ -220,7 +226,7 @@ final class Daemon {
                 new ContainerCalls(engine),
                 swarm.dockerDataRoot(),
                 conditions,
-                Clock.systemUTC());
+                clock);
     }
 
     private @Nullable LanNames lanNames() {

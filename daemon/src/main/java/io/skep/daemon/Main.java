@@ -7,6 +7,7 @@ import io.skep.daemon.config.Configuration.TlsMode;
 import io.skep.daemon.config.ConfigurationException;
 import io.skep.daemon.config.LoadedConfiguration;
 import io.skep.daemon.config.Surroundings;
+import java.time.InstantSource;
 import java.util.List;
 
 /** The program skepd. */
@@ -64,7 +65,7 @@ public final class Main {
         System.out.print(loaded.explanation());
         Configuration.Tls tls = loaded.configuration().tls();
         if (tls.mode() != TlsMode.OFF) {
-            var _ = ServerCertificates.open(tls);
+            var _ = ServerCertificates.open(tls, InstantSource.system());
         }
         System.err.println("configuration OK");
         return SUCCESS;

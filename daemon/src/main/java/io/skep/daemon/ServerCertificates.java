@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,7 @@ final class ServerCertificates implements Supplier<SslContext> {
     private static final Logger LOG = LoggerFactory.getLogger(ServerCertificates.class);
 
     private final Tls tls;
+    private final InstantSource clock;
     private final ExpiryWarnings expiry = new ExpiryWarnings();
     private volatile Loaded loaded;
     private List<String> tried;
@@ -43,17 +45,18 @@ final class ServerCertificates implements Supplier<SslContext> {
     /** What is in use. */
     private record Loaded(TlsMaterial material, SslContext context) {}
 
-    private ServerCertificates(Tls tls) throws CredentialException, SSLException {
+    private ServerCertificates(Tls tls, InstantSource clock) throws CredentialException, SSLException {
         this.tls = tls;
+        this.clock = clock;
         this.tried = fingerprints();
         this.seen = tried;
-        this.loaded = load(tls);
+        this.loaded = load(tls, clock);
     }
 
     /** Reads the files for the first time. */
-    static ServerCertificates open(Tls tls) throws StartException {
+    static ServerCertificates open(Tls tls, InstantSource clock) throws StartException {
         try {
-            return new ServerCertificates(tls);
+            return new ServerCertificates(tls, clock);
         } catch (CredentialException | SSLException e) {
             throw new StartException("TLS: " + e.getMessage(), e);
         }
@@ -79,7 +82,7 @@ final class ServerCertificates implements Supplier<SslContext> {
     synchronized void reload() {
         tried = fingerprints();
         try {
-            loaded = load(tls);
+            loaded = load(tls, clock);
             LOG.info("TLS certificates reloaded: new connections get {}", loaded.material());
         } catch (CredentialException | SSLException e) {
             LOG.warn("TLS certificates not reloaded, the old ones stay in use: {}", e.getMessage());
@@ -108,10 +111,10 @@ final class ServerCertificates implements Supplier<SslContext> {
         return named;
     }
 
-    private static Loaded load(Tls tls) throws CredentialException, SSLException {
+    private static Loaded load(Tls tls, InstantSource clock) throws CredentialException, SSLException {
         boolean mutual = tls.mode() == TlsMode.MUTUAL;
         TlsMaterial material = TlsMaterial.load(mutual ? tls.caCertificates() : null, tls.certificate(), tls.key());
-        return new Loaded(material, TlsContexts.server(material, mutual));
+        return new Loaded(material, TlsContexts.server(material, mutual, clock));
     }
 
     /** Returns a text for each file that changes when the file does. */

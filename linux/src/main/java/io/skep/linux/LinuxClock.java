@@ -1,10 +1,14 @@
 package io.skep.linux;
 
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Instant;
+import java.util.Optional;
 
 /** What the kernel knows of its clock. */
 public final class LinuxClock {
     private static final int TIMEX_BYTES = 208;
+    private static final int TIMEX_SECONDS = 72;
 
     /** What adjtimex says when nobody sets the clock by others (TIME_ERROR). */
     private static final int NOT_SYNCHRONISED = 5;
@@ -15,10 +19,18 @@ public final class LinuxClock {
 
     /** Returns whether a program keeps the clock with those of others, whichever program that is. */
     public static boolean isSynchronised() throws LinuxException {
+        return synchronisedTime().isPresent();
+    }
+
+    /** Returns the kernel's time, in whole seconds, if a program such as an NTP client keeps it synchronised. */
+    public static Optional<Instant> synchronisedTime() throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             // All zeros ask and change nothing.
-            long answer = call.memory(TIMEX_BYTES).address();
-            return call.check(call.call(ADJTIMEX, answer), "ask for the state of the clock") != NOT_SYNCHRONISED;
+            MemorySegment answer = call.memory(TIMEX_BYTES);
+            int state = call.check(call.call(ADJTIMEX, answer.address()), "ask for the state of the clock");
+            return state == NOT_SYNCHRONISED
+                    ? Optional.empty()
+                    : Optional.of(Instant.ofEpochSecond(answer.get(ValueLayout.JAVA_LONG, TIMEX_SECONDS)));
         }
     }
 }

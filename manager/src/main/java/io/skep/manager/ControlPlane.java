@@ -3,6 +3,7 @@ package io.skep.manager;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.skep.common.NodeCondition;
 import io.skep.control.CommandException;
 import io.skep.manager.ManagerSettings.Start;
 import io.skep.store.ClusterState;
@@ -42,6 +43,7 @@ public final class ControlPlane implements AutoCloseable {
     private final LeaderRuntime runtime;
     private final CommandRouter router;
     private final Dispatcher dispatcher;
+    private final DuplicateNodes duplicates;
     private final SessionReports sessionReports;
     private final ManagerWatch managerWatch;
     private final StatusReports statuses;
@@ -66,6 +68,7 @@ public final class ControlPlane implements AutoCloseable {
         this.router = new CommandRouter(ports, versions, runtime);
         this.managers = new ManagerList(ports, address, this::managersChanged);
         this.dispatcher = new Dispatcher(ports, managers::current, this::lost);
+        this.duplicates = new DuplicateNodes(ports, dispatcher);
         this.sessionReports =
                 new SessionReports(ports, router, dispatcher::liveNodes, dispatcher::heartbeatPeriod, this::unheard);
         this.managerWatch = new ManagerWatch(ports, router, dispatcher::silenceMax);
@@ -75,7 +78,8 @@ public final class ControlPlane implements AutoCloseable {
         this.services = List.of(
                 guarded(new RootCertificateService(ports.store()::state)),
                 guarded(new NodeCertificateService(ports.store()::state, router, nodes, ports.ids())),
-                guarded(new DispatcherService(ports, dispatcher, statuses, router)::definition),
+                guarded(new DispatcherService(ports, dispatcher, duplicates, statuses, router)::definition),
+                guarded(duplicates),
                 guarded(new NetworkAttachmentService(ports.store()::state, router, ports.ids())),
                 guarded(new LogBrokerService(logs)),
                 guarded(new LogRelayService(logs)),
@@ -107,6 +111,11 @@ public final class ControlPlane implements AutoCloseable {
 
     private void lost(String nodeId) {
         sessionReports.lost(nodeId);
+    }
+
+    /** Returns the hosts that were rejected lately as copies of a node. */
+    List<NodeCondition> duplicateNodes() {
+        return duplicates.conditions();
     }
 
     /** Returns who waits for nodes to change. */

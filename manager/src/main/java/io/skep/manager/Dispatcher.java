@@ -10,6 +10,7 @@ import io.skep.store.Kind;
 import io.skep.store.Store;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
 import io.skep.wire.Task;
 import io.skep.wire.WeightedPeer;
 import java.time.Duration;
@@ -181,6 +182,13 @@ final class Dispatcher implements AutoCloseable {
             sweepBefore(ticker.nanoTime() + patienceNanos(SILENCE_MAX) - SUSPICION_NANOS);
         }
         return entry.session;
+    }
+
+    /** Returns the session that a node holds here, if any. */
+    @Nullable
+    NodeSession session(String nodeId) {
+        Entry known = byNode.get(nodeId);
+        return known == null ? null : known.session;
     }
 
     /** Returns the session of that id, or fails as agents expect it. */
@@ -401,6 +409,9 @@ final class Dispatcher implements AutoCloseable {
             Event<Node> node = event.as(Kind.NODE);
             if (node != null) {
                 touchNode(node);
+                if (renamesManager(node.before(), node.after())) {
+                    managersChanged();
+                }
                 continue;
             }
             Event<Cluster> cluster = event.as(Kind.CLUSTER);
@@ -425,6 +436,26 @@ final class Dispatcher implements AutoCloseable {
         }
     }
 
+    private static boolean renamesManager(@Nullable Node before, @Nullable Node after) {
+        return before != null
+                && after != null
+                && after.getRole() == NodeRole.MANAGER
+                && !before.getDescription()
+                        .getHostname()
+                        .equals(after.getDescription().getHostname());
+    }
+
+    /**
+     * Ends a session whose node has since registered from another address, at another manager. If this one is still in
+     * use there are two hosts, and it is rejected when it registers again.
+     */
+    private void dropIfSuperseded(NodeSession session) {
+        Node node = store.state().nodes().get(session.nodeId());
+        if (node != null && session.isConnected() && !node.getStatus().getAddr().equals(session.address())) {
+            drop(session, mustDisconnect());
+        }
+    }
+
     private void touchNode(Event<Node> node) {
         Entry entry = byNode.get(node.id());
         if (entry == null) {
@@ -432,6 +463,14 @@ final class Dispatcher implements AutoCloseable {
         }
         if (node.after() != null) {
             entry.session.touch();
+            if (node.before() != null
+                    && !node.before()
+                            .getStatus()
+                            .getAddr()
+                            .equals(node.after().getStatus().getAddr())) {
+                // Later, because a session that is being resumed here takes its new address after this commit.
+                var _ = ports.executor().schedule(() -> dropIfSuperseded(entry.session), 1, TimeUnit.SECONDS);
+            }
         } else if (byNode.remove(node.id(), entry)) {
             ports.executor()
                     .execute(() -> entry.session.close(Status.PERMISSION_DENIED.withDescription(

@@ -31,14 +31,21 @@ final class DispatcherService extends DispatcherGrpc.DispatcherImplBase {
     private final String managerId;
     private final Store store;
     private final Dispatcher dispatcher;
+    private final DuplicateNodes duplicates;
     private final StatusReports statuses;
     private final CommandRouter router;
     private final IdSource ids;
 
-    DispatcherService(ManagerPorts ports, Dispatcher dispatcher, StatusReports statuses, CommandRouter router) {
+    DispatcherService(
+            ManagerPorts ports,
+            Dispatcher dispatcher,
+            DuplicateNodes duplicates,
+            StatusReports statuses,
+            CommandRouter router) {
         this.managerId = ports.consensus().selfId();
         this.store = ports.store();
         this.dispatcher = dispatcher;
+        this.duplicates = duplicates;
         this.statuses = statuses;
         this.router = router;
         this.ids = ports.ids();
@@ -71,9 +78,11 @@ final class DispatcherService extends DispatcherGrpc.DispatcherImplBase {
             return;
         }
         var _ = requireNode(caller.nodeId())
-                .thenCompose(known -> router.execute(register))
+                .thenCompose(known -> duplicates.admit(caller, request.getSessionId()))
+                .thenCompose(admitted -> router.execute(register))
                 .thenAccept(executed -> dispatcher
                         .open(caller.nodeId(), request.getSessionId(), caller.link())
+                        .from(caller.address())
                         .open(stream))
                 .whenComplete((opened, failure) -> {
                     if (failure != null) {

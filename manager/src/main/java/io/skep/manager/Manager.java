@@ -8,6 +8,8 @@ import io.grpc.stub.BlockingClientCall;
 import io.netty.channel.EventLoopGroup;
 import io.skep.certs.CredentialException;
 import io.skep.certs.NodeIdentity;
+import io.skep.certs.PeerClock;
+import io.skep.common.NodeCondition;
 import io.skep.control.CommandException;
 import io.skep.control.FeatureGate;
 import io.skep.control.IdSource;
@@ -34,6 +36,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -53,6 +56,10 @@ import org.slf4j.LoggerFactory;
  * held its session.
  */
 public final class Manager implements ClusterAccess, AutoCloseable {
+    /** The fix for {@link #isolationAfterMove}. */
+    public static final String MOVED_FIX = "make the managers' host names resolve, or list their new addresses under"
+            + " \"swarm-managers\" in daemon.json and restart skepd";
+
     private static final Logger LOG = LoggerFactory.getLogger(Manager.class);
     private static final int INBOUND_BYTES_MAX = 4 << 20;
 
@@ -61,6 +68,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
 
     private static final NetworkTransport NETWORK = NetworkTransport.best();
     private static final Duration HANDOVER = Duration.ofSeconds(3);
+    private static final Duration DISK_PATIENCE = Duration.ofSeconds(4);
 
     private final ManagerSettings settings;
     private final NodeIdentity self;
@@ -84,7 +92,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         this.transport = new GrpcRaftTransport(peers);
         this.consensus = openLog();
         IdSource ids = new RandomIds();
-        InstantSource clock = InstantSource.system();
+        InstantSource clock = settings.identity().clock();
         control.setRemoveOnCancelPolicy(true);
         this.plane = new ControlPlane(
                 new ManagerPorts(
@@ -110,6 +118,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 .permitKeepAliveTime(1, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .directExecutor()
+                .intercept(PeerClock.sending(clock))
                 .addServices(plane.services())
                 .addService(plane.guarded(transport))
                 .addService(plane.guarded(new ImageCarrier(store::state, consensus, this::nodeCaller, executor)))
@@ -202,12 +211,24 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         return consensus.leadership();
     }
 
+    /** Returns how far this manager's clock is ahead of the leader's; zero if it leads or does not know. */
+    public Duration clockSkew() {
+        return consensus.leadership().ready()
+                ? Duration.ZERO
+                : peers.leaderClock().skew();
+    }
+
     /**
      * Completes when this manager takes no part in the cluster any more: normally when it was closed, exceptionally
      * when its log failed, which only a new start can mend.
      */
     public CompletableFuture<Void> stopped() {
         return consensus.stopped();
+    }
+
+    /** Returns the hosts that this manager has rejected lately as copies of a node. */
+    public List<NodeCondition> duplicateNodes() {
+        return plane.duplicateNodes();
     }
 
     /** Takes a hint where another manager may be reached. */
@@ -242,7 +263,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
 
     @Override
     public ClusterState read() {
-        return await(plane.read());
+        return awaitLeader(plane.read());
     }
 
     @Override
@@ -258,7 +279,66 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         } catch (CommandException _) {
             requireSupported(read(), command);
         }
-        return await(plane.execute(command)).result();
+        CompletableFuture<Executed> answer = plane.execute(command);
+        if (consensus.members().size() == 1) {
+            giveUpIfDiskFails(answer);
+        }
+        return awaitLeader(answer).result();
+    }
+
+    /** The only manager need not wait for another leader, only for a few retries of its own disk. */
+    private void giveUpIfDiskFails(CompletableFuture<Executed> answer) {
+        try {
+            answer.get(DISK_PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            if (consensus.diskFailure().isPresent()) {
+                answer.completeExceptionally(noLeader());
+            }
+        } catch (ExecutionException e) {
+            LOG.trace("the caller gets this failure", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private <T> T awaitLeader(CompletableFuture<T> answer) {
+        try {
+            return await(answer);
+        } catch (CommandException e) {
+            throw e.text().equals(CommandRouter.noLeader().text()) ? noLeader() : e;
+        }
+    }
+
+    /** Names the cause of a missing leader where this manager knows a likelier one than managers that are offline. */
+    private CommandException noLeader() {
+        return consensus
+                .diskFailure()
+                .map(reason -> "failed to write the Raft log in " + settings.raftDirectory() + ": " + reason
+                        + "; free space on that disk or repair it, and this manager continues by itself")
+                .or(() -> isolationAfterMove()
+                        .map(cause -> "The swarm does not have a leader. This manager's " + cause + "; " + MOVED_FIX))
+                .map(text -> new CommandException(CommandException.Code.UNAVAILABLE, text))
+                .orElseGet(CommandRouter::noLeader);
+    }
+
+    /** Describes the situation if this manager has a new address and no leader, as when all managers have moved. */
+    public Optional<String> isolationAfterMove() {
+        List<Member> members = consensus.members();
+        List<String> unreachable = members.stream()
+                .filter(member -> !member.nodeId().equals(nodeId()) && !member.reachable())
+                .map(Member::address)
+                .sorted()
+                .toList();
+        if (consensus.leadership().leaderId() != null || unreachable.isEmpty()) {
+            return Optional.empty();
+        }
+        return members.stream()
+                .filter(member ->
+                        member.nodeId().equals(nodeId()) && !member.address().equals(settings.advertiseAddress()))
+                .findFirst()
+                .map(own -> "address changed from " + own.address() + " to " + settings.advertiseAddress()
+                        + ", and no manager answers at " + String.join(", ", unreachable)
+                        + ", so their addresses may have changed too");
     }
 
     private void requireSupported(ClusterState state, Command command) {
@@ -335,8 +415,8 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         end();
     }
 
-    /** Stops at once, as a crash would. */
-    void end() {
+    /** Stops at once, as a crash would: for a manager that cannot reach another one to transfer leadership to. */
+    public void end() {
         plane.close();
         server.shutdownNow();
         signer.close();

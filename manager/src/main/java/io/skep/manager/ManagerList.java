@@ -1,6 +1,8 @@
 package io.skep.manager;
 
+import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
+import io.skep.wire.Node;
 import io.skep.wire.Peer;
 import io.skep.wire.WeightedPeer;
 import java.util.ArrayList;
@@ -58,6 +60,23 @@ final class ManagerList {
             told = now;
         }
         onChange.run();
+    }
+
+    /** Returns HOSTNAME:PORT of those managers whose address can change, which one on loopback cannot. */
+    static List<String> names(List<WeightedPeer> managers, ClusterState state) {
+        List<String> names = new ArrayList<>();
+        for (WeightedPeer manager : managers) {
+            Node node = state.nodes().get(manager.getPeer().getNodeId());
+            String address = manager.getPeer().getAddr();
+            int port = address.lastIndexOf(':');
+            if (node != null
+                    && !node.getDescription().getHostname().isEmpty()
+                    && port >= 0
+                    && !address.startsWith("127.")) {
+                names.add(node.getDescription().getHostname() + address.substring(port));
+            }
+        }
+        return names;
     }
 
     private static WeightedPeer weighted(String nodeId, String address) {

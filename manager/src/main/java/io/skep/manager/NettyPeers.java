@@ -6,6 +6,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.skep.certs.NodeIdentity;
+import io.skep.certs.PeerClock;
 import io.skep.certs.TlsIdentity;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -34,6 +35,7 @@ final class NettyPeers implements PeerChannels, AutoCloseable {
     private final TlsIdentity identity;
     private final EventLoopGroup eventLoops;
     private final Executor executor;
+    private final PeerClock leaderClock;
     private final Map<String, Peer> peers = new HashMap<>();
     private boolean closed;
 
@@ -41,6 +43,12 @@ final class NettyPeers implements PeerChannels, AutoCloseable {
         this.identity = identity;
         this.eventLoops = eventLoops;
         this.executor = executor;
+        this.leaderClock = new PeerClock(identity.clock());
+    }
+
+    /** The time of the leader, which answers the commands that are sent on these channels. */
+    PeerClock leaderClock() {
+        return leaderClock;
     }
 
     /** Returns the channel to a manager. One that failed before tries again at once. */
@@ -96,6 +104,7 @@ final class NettyPeers implements PeerChannels, AutoCloseable {
                 .sslContext(ManagerTls.client(identity, name))
                 .overrideAuthority(NodeIdentity.MANAGER_NAME)
                 .executor(executor)
+                .intercept(leaderClock)
                 .maxInboundMessageSize(INBOUND_BYTES_MAX)
                 .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_SECONDS, TimeUnit.SECONDS)

@@ -35,6 +35,7 @@ final class NodeSession {
 
     private volatile long deadlineNanos;
     private volatile @Nullable Link link;
+    private volatile String address = "";
     private volatile long silentNanos;
     private volatile @Nullable MessageStream stream;
     private volatile @Nullable AssignmentStream assignments;
@@ -69,6 +70,23 @@ final class NodeSession {
     @Nullable
     Link link() {
         return link;
+    }
+
+    /** Returns the IP address that the node opened its session from. */
+    String address() {
+        return address;
+    }
+
+    /** Returns whether the node has not ended its stream of session messages. */
+    boolean isConnected() {
+        MessageStream current = stream;
+        return current != null && !current.observer.isCancelled();
+    }
+
+    /** The node opened its session from this IP address. */
+    NodeSession from(String next) {
+        address = next;
+        return this;
     }
 
     /** The node opened its session over this connection. */
@@ -172,10 +190,12 @@ final class NodeSession {
         if (node == null || cluster == null) {
             return;
         }
+        List<WeightedPeer> peers = managers.get();
         SessionMessage.Builder told = SessionMessage.newBuilder()
                 .setSessionId(id)
                 .setNode(node)
-                .addAllManagers(managers.get())
+                .addAllManagers(peers)
+                .addAllManagerNames(ManagerList.names(peers, state))
                 .addAllNetworkBootstrapKeys(cluster.getNetworkBootstrapKeysList())
                 .setRootCA(cluster.getRootCa().getCaCert())
                 .setAccess(cluster.getAccess())

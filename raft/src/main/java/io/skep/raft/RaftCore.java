@@ -69,7 +69,7 @@ import org.jspecify.annotations.Nullable;
  *       next one waits until it is committed, and until the leader has committed an entry of its own term.
  *   <li><b>Reads</b> take the commit index, then wait until a majority answers a heartbeat that was sent later.
  *   <li><b>A disk that fails</b> makes the manager forget what is not on stable storage, stop leading, voting and
- *       acknowledging, and try again every second.
+ *       acknowledging, and try again every second. The only voter keeps serving reads.
  * </ul>
  *
  * <p>Bounds: the log in memory by {@link RaftLimits} (snapshots), messages in flight by the window of {@link Peer},
@@ -1356,6 +1356,11 @@ final class RaftCore {
             }
             newReads.clear();
             confirmReads();
+        } else if (broken && isAlone()) {
+            // No other manager can lead, so every entry on this disk stays in the log, and there are no others.
+            commit = durable;
+            newReads.forEach(read -> waitingReads.add(new WaitingRead(read, commit)));
+            newReads.clear();
         } else if (leader != null && askedReads.isEmpty() && !newReads.isEmpty()) {
             askedReads.addAll(newReads);
             newReads.clear();

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
@@ -63,6 +64,9 @@ public final class RaftNode implements AutoCloseable {
     private static final long INBOX_BYTES_MAX = 32 << 20;
     private static final int CLOSE_MILLIS = 1500;
 
+    /** Spans a few retries: on a full disk small writes succeed between larger ones that fail. */
+    private static final int DISK_FAILURE_MILLIS = 3000;
+
     /**
      * Who leads.
      *
@@ -78,6 +82,8 @@ public final class RaftNode implements AutoCloseable {
      * @param reachable whether the leader hears from it; without a leader, whether this manager does
      */
     public record Member(String nodeId, String address, boolean voter, boolean leader, boolean reachable) {}
+
+    private record DiskFailure(String reason, long millis) {}
 
     private record Waiting(CompletableFuture<Long> future, long bytes) {}
 
@@ -109,6 +115,7 @@ public final class RaftNode implements AutoCloseable {
     private volatile Leadership leadership = new Leadership(0, null, false);
     private volatile List<Member> members = List.of();
     private volatile boolean stopping;
+    private volatile @Nullable DiskFailure diskFailure;
     /** Of the thread of the state machine alone. */
     private boolean stateEnds;
 
@@ -230,6 +237,13 @@ public final class RaftNode implements AutoCloseable {
             memberListeners.add(listener);
             listener.run();
         });
+    }
+
+    /** Returns why a write to the log failed, if one did in the last few seconds. */
+    public Optional<String> diskFailure() {
+        return Optional.ofNullable(diskFailure)
+                .filter(failure -> now() - failure.millis() <= DISK_FAILURE_MILLIS)
+                .map(DiskFailure::reason);
     }
 
     /** Completes when this manager's part has ended: normally by {@link #close()}, else with the reason. */
@@ -471,7 +485,13 @@ public final class RaftNode implements AutoCloseable {
                     effects.addAll(work);
                     end |= work.isEmpty();
                 }
-                inbox.addAll(worker.perform(effects));
+                List<Input> results = worker.perform(effects);
+                for (Input result : results) {
+                    if (result instanceof Input.PersistFailed failed) {
+                        diskFailure = new DiskFailure(failed.reason(), now());
+                    }
+                }
+                inbox.addAll(results);
             }
         } finally {
             try {

@@ -9,6 +9,7 @@ import io.skep.raft.ReplicatedState;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
@@ -65,6 +66,11 @@ public final class RaftConsensus implements Consensus {
     /** Takes a hint where a manager may be reached, until it says so itself. */
     public void learnAddress(String nodeId, String address) {
         node.learnAddress(nodeId, address);
+    }
+
+    /** Returns why a write to the log failed, if one did in the last few seconds. */
+    public Optional<String> diskFailure() {
+        return node.diskFailure();
     }
 
     /** Writes all files anew with the current key; completes when none that another key opens is left. */

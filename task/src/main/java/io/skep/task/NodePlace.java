@@ -38,23 +38,32 @@ final class NodePlace {
     private final AtomicReference<@Nullable ClusterNetworking> newest = new AtomicReference<>();
     private final ReentrantLock lock = new ReentrantLock();
     private volatile @Nullable NodeAddresses addresses;
+    private volatile @Nullable ClusterNetworking last;
 
     NodePlace(Supplier<Networks> networks, ContainerPlaces places) {
         this.networks = networks;
         this.places = places;
     }
 
+    /** Applies what managers said last again, with these addresses. */
     void addresses(NodeAddresses next) {
         addresses = next;
+        ClusterNetworking told = last;
+        if (told != null) {
+            newest.compareAndSet(null, told);
+            Thread.ofVirtual().name("networks-of-swarm").start(this::apply);
+        }
     }
 
     /** The node is part of no swarm any more. */
     void leave() {
         addresses = null;
+        last = null;
     }
 
     /** Hands it on without waiting. */
     void tell(ClusterNetworking networking) {
+        last = networking;
         newest.set(networking);
         Thread.ofVirtual().name("networks-of-swarm").start(this::apply);
     }

@@ -27,9 +27,9 @@ import io.skep.wire.Cluster;
 import io.skep.wire.Peer;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -128,7 +128,6 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         Setup setup = folder.setup()
                 .orElseThrow(() -> new IOException("how this node was set up is not known: skep-state.json is missing"
                         + " in its folder; restore it, or leave the swarm with --force and join again"));
-        Whereabouts where = whereabouts(setup);
         KnownManagers known = new KnownManagers(random);
         for (Peer peer : folder.managers()) {
             known.observe(peer, KnownManagers.WEIGHT_GOOD);
@@ -136,16 +135,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         for (String hint : settings.managerHints()) {
             known.observe(Peer.newBuilder().setAddr(hint).build(), KnownManagers.WEIGHT_GOOD);
         }
-        RunningNode node = new RunningNode(
-                this,
-                settings,
-                folder,
-                rules,
-                live(credentials, unlockKey),
-                known,
-                where.setup(),
-                where.listen(),
-                where.advertise());
+        RunningNode node =
+                new RunningNode(this, settings, folder, rules, live(credentials, unlockKey), known, setup, true);
         phase = new Phase.Inside(node);
         // Calls that come now wait for the other managers instead of hearing that this is none.
         node.resumeManager();
@@ -153,42 +144,11 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     private LiveCredentials live(NodeCredentials credentials, @Nullable UnlockKey unlockKey) {
+        credentials.root().certificates().stream()
+                .map(root -> root.getNotBefore().toInstant())
+                .min(Comparator.naturalOrder())
+                .ifPresent(settings.clock()::notBefore);
         return new LiveCredentials(folder.credentials(), credentials, unlockKey, settings.clock());
-    }
-
-    private record Whereabouts(Setup setup, HostPort listen, HostPort advertise) {}
-
-    /**
-     * Finds the addresses to use now. A machine that no longer has the address it advertised has moved, and advertises
-     * the one it has.
-     */
-    private Whereabouts whereabouts(Setup setup) throws IOException {
-        SwarmAddresses addresses = SwarmAddresses.ofMachine();
-        HostPort listen = addresses.listen(setup.listenAddress());
-        HostPort advertise = addresses.advertise(setup.advertiseAddress(), "", listen);
-        boolean moved = setup.advertiseIsLocal() && !SwarmAddresses.isLocal(advertise.host());
-        HostPort wildcard = new HostPort(new InetSocketAddress(0).getAddress(), advertise.port());
-        try {
-            if (!settings.advertiseAddress().isEmpty()) {
-                advertise = addresses.advertise(settings.advertiseAddress(), "", wildcard);
-            } else if (moved) {
-                advertise = addresses.advertise("", settings.defaultAdvertiseAddress(), wildcard);
-                LOG.info("This machine has moved from {} to {}.", setup.advertiseAddress(), advertise);
-            }
-        } catch (ApiException e) {
-            LOG.warn(
-                    "This node goes on advertising {}, which may be wrong: {}",
-                    setup.advertiseAddress(),
-                    e.getMessage());
-        }
-        if (!listen.host().isAnyLocalAddress() && !SwarmAddresses.isLocal(listen.host())) {
-            listen = new HostPort(advertise.host(), listen.port());
-        }
-        Setup now = setup.withAdvertise(advertise.toString(), SwarmAddresses.isLocal(advertise.host()));
-        if (!now.equals(setup)) {
-            folder.saveSetup(now);
-        }
-        return new Whereabouts(now, listen, advertise);
     }
 
     @Override
@@ -295,6 +255,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         boolean done = false;
         try {
             folder.delete();
+            settings.clock().reset();
             FirstManager first = FirstManager.create(complete, settings.clock().instant(), random);
             folder.credentials().save(first.credentials(), first.unlockKey());
             Setup setup = new Setup(
@@ -308,15 +269,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                             .build(),
                     KnownManagers.WEIGHT_GOOD);
             node = new RunningNode(
-                    this,
-                    settings,
-                    folder,
-                    rules,
-                    live(first.credentials(), first.unlockKey()),
-                    known,
-                    setup,
-                    listen,
-                    advertise);
+                    this, settings, folder, rules, live(first.credentials(), first.unlockKey()), known, setup, false);
             node.startManager(new Start.Bootstrap(first.cluster()));
             if (!node.awaitManagerReady(COMMAND_PATIENCE)) {
                 throw new ApiException(500, "the first manager did not begin to work within 20 s; see the log");
@@ -399,8 +352,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                             .setAddr(advertise.toString())
                             .build(),
                     KnownManagers.WEIGHT_GOOD);
-            RunningNode node = new RunningNode(
-                    this, settings, folder, rules, live(credentials, unlockKey), known, next, listen, advertise);
+            RunningNode node =
+                    new RunningNode(this, settings, folder, rules, live(credentials, unlockKey), known, next, false);
             phase = new Phase.Inside(node);
             try {
                 node.startManager(new Start.ForceNewCluster());
@@ -459,6 +412,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     .map(InetAddress::getHostAddress)
                     .orElse("");
             folder.delete();
+            settings.clock().reset();
             phase = new Phase.Joining(attempt);
             attempt.thread = Thread.ofVirtual()
                     .name("node-join")
@@ -526,15 +480,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         known.observe(Peer.newBuilder().setAddr(SwarmAddresses.withPort(remote)).build(), KnownManagers.WEIGHT_GOOD);
         folder.saveManagers(known.all());
         RunningNode node = new RunningNode(
-                this,
-                settings,
-                folder,
-                rules,
-                live(credentials, enrolled.unlockKey()),
-                known,
-                setup,
-                listen,
-                advertise);
+                this, settings, folder, rules, live(credentials, enrolled.unlockKey()), known, setup, false);
         if (!node.isManager()) {
             node.run();
             return node;

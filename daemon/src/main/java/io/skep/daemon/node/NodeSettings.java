@@ -5,7 +5,6 @@ import io.skep.api.ContainerCalls;
 import io.skep.common.NodeConditions;
 import io.skep.wire.GenericResource;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +42,7 @@ public record NodeSettings(
         ContainerCalls calls,
         Optional<Path> dockerDataRoot,
         NodeConditions conditions,
-        InstantSource clock) {
+        TrustedClock clock) {
     public NodeSettings {
         genericResources = List.copyOf(genericResources);
         managerHints = List.copyOf(managerHints);

@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.Status;
 import io.skep.agent.Agent;
 import io.skep.agent.AgentListener;
+import io.skep.agent.ClusterNetworking;
 import io.skep.agent.Enrolment;
 import io.skep.agent.Executor;
 import io.skep.agent.FileTaskStore;
@@ -18,6 +19,7 @@ import io.skep.agent.NodeAddresses;
 import io.skep.agent.OwnManager;
 import io.skep.agent.TaskManager;
 import io.skep.agent.TaskRunner;
+import io.skep.api.ApiException;
 import io.skep.api.RemoteRegistry;
 import io.skep.api.SwarmNode;
 import io.skep.certs.CredentialException;
@@ -29,6 +31,8 @@ import io.skep.daemon.node.SwarmFolder.Setup;
 import io.skep.manager.Manager;
 import io.skep.manager.ManagerSettings;
 import io.skep.manager.ManagerSettings.Start;
+import io.skep.network.kernel.NetlinkMonitor;
+import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Subnet;
 import io.skep.raft.RaftStorageException;
 import io.skep.raft.RaftStorageException.Reason;
@@ -47,14 +51,15 @@ import io.skep.wire.SessionMessage;
 import io.skep.wire.UpdateNodeRequest;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -80,7 +85,8 @@ import org.slf4j.LoggerFactory;
 final class RunningNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunningNode.class);
     private static final Duration RETRY = Duration.ofSeconds(5);
-    private static final Duration HINT_PERIOD = Duration.ofSeconds(2);
+    private static final Duration CHECK_PERIOD = Duration.ofSeconds(2);
+    private static final Duration ADDRESS_SETTLE = Duration.ofMillis(200);
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration REWRITE_TIMEOUT = Duration.ofMinutes(1);
     private static final int LEAVE_TRIES_MAX = 5;
@@ -92,8 +98,9 @@ final class RunningNode implements AutoCloseable {
     private final AccessFile rules;
     private final LiveCredentials credentials;
     private final KnownManagers known;
-    private final HostPort listen;
-    private final HostPort advertise;
+    private final AddressFollower follower;
+    private final NodeHealth health;
+    private final BlockingQueue<Boolean> addressChanges = new ArrayBlockingQueue<>(1);
     private final SecureRandom random = new SecureRandom();
     private final CompletableFuture<Void> registered = new CompletableFuture<>();
     private final BlockingQueue<Boolean> wakes = new ArrayBlockingQueue<>(1);
@@ -105,7 +112,21 @@ final class RunningNode implements AutoCloseable {
     private final @Nullable FileTaskStore tasks;
     private volatile @Nullable Agent agent;
     private volatile Runnable stopReporting = () -> {};
-    private Setup setup;
+    private volatile @Nullable TaskRunner runner;
+    private volatile Setup setup;
+    private volatile NodeLocation location;
+
+    /** The location that the manager was started with. */
+    private volatile NodeLocation managerLocation;
+
+    /**
+     * Set from a start at a new address until a manager accepts the node. So long the host may be a copy of a node, and
+     * stays out of the cluster's networks, where it would take over the addresses of the original.
+     */
+    private volatile @Nullable String formerAddress;
+
+    private volatile boolean copied;
+    private volatile List<String> managerNames;
     private List<Peer> savedManagers = List.of();
     private volatile @Nullable Manager manager;
     private volatile boolean managerReady;
@@ -114,6 +135,7 @@ final class RunningNode implements AutoCloseable {
     private volatile boolean logDamaged;
     private volatile boolean removed;
 
+    /** @param resumed whether the setup is from an earlier run, and not just chosen by the user */
     RunningNode(
             SwarmNode self,
             NodeSettings settings,
@@ -122,8 +144,7 @@ final class RunningNode implements AutoCloseable {
             LiveCredentials credentials,
             KnownManagers known,
             Setup setup,
-            HostPort listen,
-            HostPort advertise)
+            boolean resumed)
             throws IOException {
         this.tasks = settings.executor() == null ? null : new FileTaskStore(folder.tasks());
         this.self = self;
@@ -138,8 +159,20 @@ final class RunningNode implements AutoCloseable {
         this.credentials = credentials;
         this.known = known;
         this.setup = setup;
-        this.listen = listen;
-        this.advertise = advertise;
+        this.health = new NodeHealth(settings.conditions());
+        this.managerNames = folder.managerNames();
+        this.follower = new AddressFollower(
+                settings.advertiseAddress(), settings.defaultAdvertiseAddress(), SwarmAddresses::isLocal);
+        this.location = resumed
+                ? follower.atStart(setup, SwarmAddresses.ofMachine())
+                : follower.chosen(setup, SwarmAddresses.ofMachine());
+        this.managerLocation = location;
+        if (resumed
+                && (!location.setup().advertiseAddress().equals(setup.advertiseAddress())
+                        || !location.problems().isEmpty())) {
+            formerAddress = setup.advertiseAddress();
+            LOG.info("this host no longer advertises its former address {}", formerAddress);
+        }
         this.reconciler = Thread.ofVirtual().name("node-role").unstarted(this::reconcileForEver);
     }
 
@@ -150,16 +183,19 @@ final class RunningNode implements AutoCloseable {
      * @throws RaftStorageException when its log is damaged
      */
     void startManager(Start start) throws IOException, CredentialException {
+        requireOnlyCopy();
+        NodeLocation at = location;
         if (!credentials.current().secrets().containsKey(RaftKeys.CURRENT)) {
             credentials.change(current -> RaftKeys.withNewKey(current, random));
         }
         Manager started = Manager.start(new ManagerSettings(
                 credentials.tls(),
-                listen.socketAddress(),
-                advertise.toString(),
+                at.listen().socketAddress(),
+                at.advertise().toString(),
                 folder.raft(),
                 new RaftKeys(credentials),
                 start));
+        managerLocation = at;
         managerReady = false;
         setManager(started);
         started.watch(commit -> {
@@ -169,7 +205,6 @@ final class RunningNode implements AutoCloseable {
             }
         });
         help("node-manager-ready", () -> awaitManager(started));
-        help("node-manager-hints", () -> followHints(started));
     }
 
     /** Starts the manager of a node that was one before; what stands in the way is tried again later. */
@@ -202,13 +237,18 @@ final class RunningNode implements AutoCloseable {
 
     /** Starts the agent and follows changes from now on. */
     void run() {
+        if (formerAddress == null) {
+            useLocation();
+        }
+        TaskRunner tasksRunner = taskRunner();
+        runner = tasksRunner;
         Agent started = new Agent(
                 settings.version(),
                 credentials,
                 known,
                 new Own(),
                 this::describe,
-                taskRunner(),
+                tasksRunner,
                 new FromAgent(),
                 settings.clock(),
                 random);
@@ -219,9 +259,11 @@ final class RunningNode implements AutoCloseable {
             wakes.offer(true);
         });
         if (settings.lanNames() != null) {
-            settings.lanNames().enter(advertise.host());
+            settings.lanNames().enter(location.advertise().host());
         }
         reconciler.start();
+        help("node-watch", () -> watch(started));
+        help("node-find-managers", this::findManagers);
         wakes.offer(true);
     }
 
@@ -230,21 +272,6 @@ final class RunningNode implements AutoCloseable {
         if (executor == null || tasks == null) {
             return new NoExecutor(settings.withoutExecutor(), settings.clock());
         }
-        NodeAddresses addresses = new NodeAddresses(
-                nodeId(),
-                listen.host(),
-                advertise.host(),
-                setup.dataPathAddress().isEmpty() ? advertise.host() : InetAddress.ofLiteral(setup.dataPathAddress()));
-        ManagerChannels channels = new ManagerChannels(settings.version(), executor.unavailable(), settings.clock());
-        ManagerTransport transport = channels.transport(credentials.tls());
-        executor.enter(addresses, new ManagerNetworkPlaces(known, transport), () -> {
-            Peer own = new Own().peer();
-            Peer manager = own == null ? known.pick() : own;
-            if (manager == null) {
-                throw new IOException("no manager is known");
-            }
-            return transport.open(manager.getAddr());
-        });
         return new TaskManager(executor, tasks, settings.clock());
     }
 
@@ -280,7 +307,13 @@ final class RunningNode implements AutoCloseable {
         managerLock.lock();
         try {
             long left = nanos;
-            while (manager == null && isManager() && !logDamaged && !removed && stop.getCount() > 0 && left > 0) {
+            while (manager == null
+                    && isManager()
+                    && !logDamaged
+                    && !copied
+                    && !removed
+                    && stop.getCount() > 0
+                    && left > 0) {
                 left = managerChanged.awaitNanos(left);
             }
             return manager;
@@ -316,12 +349,15 @@ final class RunningNode implements AutoCloseable {
     }
 
     String advertisedHost() {
-        return advertise.host().getHostAddress();
+        return location.advertise().host().getHostAddress();
     }
 
     String error() {
         Agent now = agent;
-        return error.isEmpty() && now != null ? now.certificateProblem() : error;
+        if (!error.isEmpty() || now == null) {
+            return error;
+        }
+        return health.duplicate().isEmpty() ? now.certificateProblem() : health.duplicate();
     }
 
     @Nullable
@@ -424,7 +460,10 @@ final class RunningNode implements AutoCloseable {
     @Override
     public void close() {
         registry.close();
-        stop.countDown();
+        synchronized (this) {
+            stop.countDown();
+        }
+        health.close();
         if (settings.lanNames() != null) {
             settings.lanNames().leave();
         }
@@ -509,8 +548,7 @@ final class RunningNode implements AutoCloseable {
             return;
         }
         if (!setup.managerJoined()) {
-            setup = setup.withManagerJoined(true);
-            folder.saveSetup(setup);
+            saveSetup(true);
         }
         managerReady = true;
         error = "";
@@ -519,26 +557,156 @@ final class RunningNode implements AutoCloseable {
         }
     }
 
-    /**
-     * Looks who answers at the addresses that the configuration names and those that this node remembers, until the
-     * manager has found the others. Only who answers is believed: what is remembered may be older than the log.
-     */
-    private void followHints(Manager started) throws InterruptedException {
-        ManagerProbe probe = new ManagerProbe(credentials.tls());
-        while (manager == started && !managerReady && !stop.await(HINT_PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {
-            List<String> hints = new ArrayList<>(settings.managerHints());
-            known.all().forEach(peer -> hints.add(peer.getAddr()));
-            for (String hint : hints) {
-                try {
-                    InetSocketAddress address = Enrolment.address(hint);
-                    String found = probe.nodeId(address);
-                    if (!found.equals(nodeId())) {
-                        started.learnAddress(found, hint);
-                    }
-                } catch (IOException e) {
-                    LOG.debug("no manager at {}: {}", hint, e.getMessage());
-                }
+    /** Searches for the managers while the agent has no session or the manager no leader. */
+    private void findManagers() throws InterruptedException {
+        ManagerFinder finder = new ManagerFinder(credentials.tls());
+        while (!stop.await(CHECK_PERIOD.toMillis(), TimeUnit.MILLISECONDS) && !removed) {
+            Manager now = manager;
+            if (now == null
+                    ? health.isConnected() || !health.duplicate().isEmpty()
+                    : now.leadership().leaderId() != null) {
+                continue;
             }
+            Set<String> addresses = new LinkedHashSet<>(settings.managerHints());
+            if (now != null) {
+                // What this node remembers may be newer than its log, or older: only who answers is believed.
+                known.all().forEach(peer -> addresses.add(peer.getAddr()));
+            }
+            finder.search(addresses, managerNames, this::found);
+        }
+    }
+
+    private void found(Peer peer) {
+        if (peer.getNodeId().equals(nodeId())) {
+            return;
+        }
+        Manager now = manager;
+        if (now != null) {
+            now.learnAddress(peer.getNodeId(), peer.getAddr());
+        }
+        Agent running = agent;
+        if (known.all().stream().noneMatch(each -> each.getAddr().equals(peer.getAddr()))) {
+            LOG.info("found manager {} at {}", peer.getNodeId(), peer.getAddr());
+            known.observe(peer, KnownManagers.WEIGHT_GOOD);
+            if (running != null && !health.isConnected()) {
+                running.reconnect();
+            }
+        }
+    }
+
+    /** Follows the addresses of the host, and keeps the conditions of the node up to date. */
+    private void watch(Agent running) throws InterruptedException {
+        try (var _ = NetlinkMonitor.ofAddresses(NetworkNamespace.ofProcess(), () -> addressChanges.offer(true))) {
+            // For a change since the node was located.
+            addressChanges.offer(true);
+            watch(running, false);
+        } catch (IOException e) {
+            LOG.warn("failed to watch the addresses of this host, polling them instead: {}", e.getMessage());
+            watch(running, true);
+        }
+    }
+
+    private void watch(Agent running, boolean poll) throws InterruptedException {
+        while (stop.getCount() > 0) {
+            List<NodeCondition> before = location.problems();
+            boolean changed = addressChanges.poll(CHECK_PERIOD.toMillis(), TimeUnit.MILLISECONDS) != null;
+            if (changed && !stop.await(ADDRESS_SETTLE.toMillis(), TimeUnit.MILLISECONDS)) {
+                addressChanges.clear();
+            }
+            if (changed || poll || !before.isEmpty()) {
+                followAddresses(running);
+            }
+            // A DHCP client removes the old address a moment before it adds the new one.
+            List<NodeCondition> lasting = before.isEmpty() ? before : location.problems();
+            health.update(lasting, manager, known.all(), running.clockSkew());
+        }
+    }
+
+    private synchronized void followAddresses(Agent running) {
+        NodeLocation before = location;
+        try {
+            location = follower.afterChange(before, SwarmAddresses.ofMachine());
+        } catch (ApiException e) {
+            LOG.debug("interfaces changed while they were read: {}", e.getMessage());
+            addressChanges.offer(true);
+            return;
+        }
+        if (stop.getCount() == 0
+                || (location.advertise().equals(before.advertise())
+                        && location.listen().equals(before.listen())
+                        && location.dataPath().equals(before.dataPath()))) {
+            return;
+        }
+        LOG.info(
+                "the address of this node changed: it now advertises {} (before: {}), data path {}",
+                location.advertise(),
+                before.advertise(),
+                location.dataPath().getHostAddress());
+        if (formerAddress == null) {
+            useLocation();
+        }
+        if (settings.lanNames() != null) {
+            settings.lanNames().enter(location.advertise().host());
+        }
+        wakes.offer(true);
+        running.reconnect();
+    }
+
+    /** Stores the addresses, and lets the tasks' networks use them. */
+    private synchronized void useLocation() {
+        Executor executor = settings.executor();
+        if (executor != null) {
+            NodeAddresses addresses = new NodeAddresses(
+                    nodeId(), location.listen().host(), location.advertise().host(), location.dataPath());
+            ManagerTransport transport = new ManagerChannels(
+                            settings.version(), executor.unavailable(), settings.clock())
+                    .transport(credentials.tls());
+            executor.enter(addresses, new ManagerNetworkPlaces(known, transport), () -> {
+                Peer own = new Own().peer();
+                Peer manager = own == null ? known.pick() : own;
+                if (manager == null) {
+                    throw new IOException("no manager is known");
+                }
+                return transport.open(manager.getAddr());
+            });
+        }
+        try {
+            if (!location.setup().withManagerJoined(setup.managerJoined()).equals(setup)) {
+                saveSetup(setup.managerJoined());
+            }
+        } catch (IOException e) {
+            LOG.warn("failed to store the address of this node: {}", e.getMessage());
+        }
+    }
+
+    private synchronized void saveSetup(boolean managerJoined) throws IOException {
+        setup = location.setup().withManagerJoined(managerJoined);
+        folder.saveSetup(setup);
+    }
+
+    /**
+     * Fails if this manager's former address answers with its node id. Two copies of one Raft member could vote twice,
+     * so this one stays off until the daemon is restarted.
+     */
+    private void requireOnlyCopy() throws IOException {
+        String former = formerAddress;
+        if (former != null
+                && !copied
+                && !SwarmAddresses.isLocal(Enrolment.address(former).getAddress())) {
+            try {
+                copied = new ManagerProbe(credentials.tls())
+                        .nodeId(Enrolment.address(former))
+                        .equals(nodeId());
+            } catch (IOException e) {
+                LOG.debug("no manager at the former address {}: {}", former, e.getMessage());
+            }
+        }
+        if (copied) {
+            throw new IOException(
+                    "duplicate node identity: the host at " + advertisedHost() + " does not start manager "
+                            + nodeId() + " because it already runs at " + former
+                            + "; if this host is a copy, run \"docker swarm"
+                            + " leave --force\" and join again; if it is a replacement, stop the other host and restart skepd here");
         }
     }
 
@@ -549,6 +717,8 @@ final class RunningNode implements AutoCloseable {
             if (manager == null) {
                 return null;
             }
+            HostPort listen = managerLocation.listen();
+            HostPort advertise = managerLocation.advertise();
             HostPort reachable = advertise;
             if (!SwarmAddresses.isLocal(advertise.host())) {
                 InetAddress local =
@@ -580,7 +750,7 @@ final class RunningNode implements AutoCloseable {
                         executor == null ? List.of() : executor.drivers())
                 .get();
         return HostReport.addTo(host.toBuilder(), settings.conditions())
-                .addAllAddresses(LanAddresses.around(advertise.host()).stream()
+                .addAllAddresses(LanAddresses.around(location.advertise().host()).stream()
                         .map(Subnet::text)
                         .toList())
                 .setAnswersNames(settings.lanNames() != null)
@@ -629,6 +799,13 @@ final class RunningNode implements AutoCloseable {
             }
             return;
         }
+        if (copied) {
+            // Its agent only runs until the managers know of the copy.
+            if (!health.duplicate().isEmpty()) {
+                stopAgent();
+            }
+            return;
+        }
         if (now != null && now == refused) {
             refused = null;
             setManager(null);
@@ -641,6 +818,9 @@ final class RunningNode implements AutoCloseable {
         if (isManager()) {
             if (now == null) {
                 becomeManager();
+            } else if (!managerLocation.advertise().equals(location.advertise())
+                    || !managerLocation.listen().equals(location.listen())) {
+                moveManager(now);
             } else {
                 new FeatureLevelFile(settings.dataRoot()).raiseTo(FeatureLevel.inUse(now.local()));
                 followUnlockKey(now);
@@ -651,7 +831,7 @@ final class RunningNode implements AutoCloseable {
     }
 
     private void becomeManager() throws IOException, CredentialException {
-        LOG.info("This node is now to be a manager.");
+        LOG.info("starting the manager of this node");
         if (setup.managerJoined()) {
             startManager(new Start.Restart());
             return;
@@ -673,13 +853,24 @@ final class RunningNode implements AutoCloseable {
         startManager(new Start.Join(others));
     }
 
+    /** Restarts the manager: its connections died with the old address, and Raft announces the new one at start. */
+    private void moveManager(Manager now) throws IOException, CredentialException {
+        setManager(null);
+        managerReady = false;
+        now.end();
+        becomeManager();
+        Agent running = agent;
+        if (running != null) {
+            running.reconnect();
+        }
+    }
+
     private void becomeWorker(Manager now) throws IOException, CredentialException {
         LOG.info("This node is a manager no longer.");
         setManager(null);
         managerReady = false;
         now.close();
-        setup = setup.withManagerJoined(false);
-        folder.saveSetup(setup);
+        saveSetup(false);
         folder.deleteRaft();
         credentials.change(RaftKeys::withoutKeys);
         credentials.lockWith(null, 0);
@@ -731,10 +922,29 @@ final class RunningNode implements AutoCloseable {
         }
     }
 
+    private synchronized void saveManagerNames(List<String> told) {
+        List<String> names = told.stream().filter(ManagerFinder::isName).toList();
+        // Older managers tell none.
+        if (names.isEmpty() || names.equals(managerNames)) {
+            return;
+        }
+        managerNames = names;
+        try {
+            folder.saveManagerNames(names);
+        } catch (IOException e) {
+            LOG.warn("failed to store the host names of the managers: {}", e.getMessage());
+        }
+    }
+
     /** What the agent tells. */
     private final class FromAgent implements AgentListener {
         @Override
         public void registered() {
+            health.registered();
+            if (formerAddress != null && !copied) {
+                formerAddress = null;
+                useLocation();
+            }
             registered.complete(null);
         }
 
@@ -748,6 +958,7 @@ final class RunningNode implements AutoCloseable {
             }
             registry.heard(message.getRegistry());
             saveManagers();
+            saveManagerNames(message.getManagerNamesList());
             // A manager has the rules in its state, and one of an older version does not know of any.
             if (!isManager() && message.hasAccess()) {
                 rules.heard(message.getAccess());
@@ -765,9 +976,23 @@ final class RunningNode implements AutoCloseable {
                                     NodeCallsGrpc.newBlockingV2Stub(manager).answer()));
         }
 
+        /** The other host has the same address in the ingress network. */
+        private void leaveIngress() {
+            TaskRunner running = runner;
+            ClusterNetworking last = tasks == null ? null : tasks.networking();
+            if (running != null && last != null) {
+                running.networking(new ClusterNetworking(List.of(), last.dataPort(), last.keys(), last.managers()));
+            }
+        }
+
         @Override
         public void disconnected(boolean wasRegistered, Status status) {
             LOG.debug("session ended: {}", status);
+            health.disconnected(status);
+            if (status.getCode() == Status.Code.ALREADY_EXISTS) {
+                leaveIngress();
+                wakes.offer(true);
+            }
             if (Refusals.saysRemoved(status, nodeId()) && !removed) {
                 error = Refusals.removedText();
                 LOG.error("This node takes no part in its swarm any more: {}", error);

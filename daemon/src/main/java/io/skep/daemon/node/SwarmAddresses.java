@@ -153,6 +153,25 @@ record SwarmAddresses(List<Interface> interfaces) {
         }
     }
 
+    /** Returns the name of the interface that has an address. */
+    Optional<String> interfaceOf(InetAddress address) {
+        return interfaces.stream()
+                .filter(each -> each.addresses().contains(address))
+                .map(Interface::name)
+                .findFirst();
+    }
+
+    /** Returns the routable addresses of an interface that are of the same IP version as another address. */
+    List<InetAddress> addressesLike(InetAddress other, String interfaceName) {
+        return interfaces.stream()
+                .filter(each -> each.name().equals(interfaceName))
+                .flatMap(each -> each.addresses().stream())
+                .filter(address -> address.getClass() == other.getClass() && !address.isLinkLocalAddress())
+                // Without the scope that Java gives every IPv6 address of an interface.
+                .map(address -> InetAddress.ofLiteral(address.getHostAddress().replaceFirst("%.*", "")))
+                .toList();
+    }
+
     private InetAddress onlyAddress() {
         String interfaceName = "";
         InetAddress only = null;

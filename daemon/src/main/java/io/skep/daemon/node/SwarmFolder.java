@@ -8,6 +8,7 @@ import io.skep.certs.NodeCredentialStore;
 import io.skep.certs.PrivateFiles;
 import io.skep.wire.Peer;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -21,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a node keeps on disk, under {@code <data-root>/swarm}: {@code certificates/}, {@code raft/} on managers,
- * {@code worker/} with the tasks that it runs, {@code state.json} with the managers it knows, and
- * {@code skep-state.json} with how it was set up. Files are replaced as a whole, so a crash leaves the old or the new
- * one.
+ * {@code worker/} with the tasks that it runs, {@code state.json} with the managers it knows, {@code manager-names}
+ * with their host names, and {@code skep-state.json} with how it was set up. Files are replaced as a whole, so a crash
+ * leaves the old or the new one.
  */
 final class SwarmFolder {
     private static final JsonStream JSON =
@@ -40,19 +41,52 @@ final class SwarmFolder {
      *     machine has another
      * @param dataPathAddress for the traffic of containers, or empty
      * @param managerJoined whether this node has been taken into the quorum
+     * @param advertiseInterface the interface that had the advertised address, or empty
+     * @param dataPathInterface the interface that had the data path address, or empty
      */
     record Setup(
             String listenAddress,
             String advertiseAddress,
             boolean advertiseIsLocal,
             String dataPathAddress,
-            boolean managerJoined) {
-        Setup withAdvertise(String address, boolean local) {
-            return new Setup(listenAddress, address, local, dataPathAddress, managerJoined);
+            boolean managerJoined,
+            String advertiseInterface,
+            String dataPathInterface) {
+        /** A setup whose interfaces are not known yet. */
+        Setup(
+                String listenAddress,
+                String advertiseAddress,
+                boolean advertiseIsLocal,
+                String dataPathAddress,
+                boolean managerJoined) {
+            this(listenAddress, advertiseAddress, advertiseIsLocal, dataPathAddress, managerJoined, "", "");
+        }
+
+        Setup withAdvertise(String address, boolean local, String interfaceName) {
+            return new Setup(
+                    listenAddress, address, local, dataPathAddress, managerJoined, interfaceName, dataPathInterface);
+        }
+
+        Setup withDataPath(String address, String interfaceName) {
+            return new Setup(
+                    listenAddress,
+                    advertiseAddress,
+                    advertiseIsLocal,
+                    address,
+                    managerJoined,
+                    advertiseInterface,
+                    interfaceName);
         }
 
         Setup withManagerJoined(boolean joined) {
-            return new Setup(listenAddress, advertiseAddress, advertiseIsLocal, dataPathAddress, joined);
+            return new Setup(
+                    listenAddress,
+                    advertiseAddress,
+                    advertiseIsLocal,
+                    dataPathAddress,
+                    joined,
+                    advertiseInterface,
+                    dataPathInterface);
         }
     }
 
@@ -117,6 +151,17 @@ final class SwarmFolder {
         write("state.json", writer.result());
     }
 
+    /** Returns HOSTNAME:PORT of the managers known when the node last ran. */
+    List<String> managerNames() throws IOException {
+        return read("manager-names")
+                .map(text -> new String(text, StandardCharsets.US_ASCII).lines().toList())
+                .orElse(List.of());
+    }
+
+    void saveManagerNames(List<String> names) throws IOException {
+        write("manager-names", String.join("\n", names).getBytes(StandardCharsets.US_ASCII));
+    }
+
     /** Returns how the node was set up, empty when it never was. */
     Optional<Setup> setup() throws IOException {
         Optional<byte[]> text = read("skep-state.json");
@@ -126,6 +171,8 @@ final class SwarmFolder {
         String listen = "";
         String advertise = "";
         String dataPath = "";
+        String advertiseInterface = "";
+        String dataPathInterface = "";
         boolean local = false;
         boolean joined = false;
         try (JsonReader reader = JSON.reader(text.get())) {
@@ -137,11 +184,14 @@ final class SwarmFolder {
                     case "advertise_is_local" -> local = reader.readBoolean();
                     case "data_path_address" -> dataPath = reader.readString();
                     case "manager_joined" -> joined = reader.readBoolean();
+                    case "advertise_interface" -> advertiseInterface = reader.readString();
+                    case "data_path_interface" -> dataPathInterface = reader.readString();
                     default -> reader.skipValue();
                 }
             }
             reader.endObject();
-            return Optional.of(new Setup(listen, advertise, local, dataPath, joined));
+            return Optional.of(
+                    new Setup(listen, advertise, local, dataPath, joined, advertiseInterface, dataPathInterface));
         } catch (JsonException e) {
             throw new IOException(folder.resolve("skep-state.json") + " is damaged: " + e.getMessage(), e);
         }
@@ -160,6 +210,10 @@ final class SwarmFolder {
         writer.value(setup.dataPathAddress());
         writer.name("manager_joined");
         writer.value(setup.managerJoined());
+        writer.name("advertise_interface");
+        writer.value(setup.advertiseInterface());
+        writer.name("data_path_interface");
+        writer.value(setup.dataPathInterface());
         writer.endObject();
         write("skep-state.json", writer.result());
     }

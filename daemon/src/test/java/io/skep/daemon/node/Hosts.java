@@ -41,9 +41,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -55,6 +57,8 @@ final class Hosts implements AutoCloseable {
     private final Path root;
     private final int port;
     private final Map<Integer, NodeRunner> running = new TreeMap<>();
+    private final Map<Integer, TrustedClock> clocks = new TreeMap<>();
+    private final Map<Integer, Duration> clockOffsets = new ConcurrentHashMap<>();
 
     Hosts(Path root) throws IOException {
         this.root = root;
@@ -82,6 +86,14 @@ final class Hosts implements AutoCloseable {
     }
 
     NodeRunner start(int host, String advertise, String... managerHints) {
+        NodeConditions conditions = new NodeConditions(InstantSource.system());
+        TrustedClock clock = new TrustedClock(
+                root.resolve("clock" + host),
+                conditions,
+                () -> Instant.now().plus(clockOffsets.getOrDefault(host, Duration.ZERO)),
+                System::nanoTime,
+                Optional::empty);
+        clocks.put(host, clock);
         NodeRunner node = new NodeRunner(new NodeSettings(
                 root.resolve("host" + host),
                 "0.1.0-test",
@@ -95,11 +107,19 @@ final class Hosts implements AutoCloseable {
                 null,
                 new ContainerCalls(null),
                 Optional.empty(),
-                new NodeConditions(InstantSource.system()),
-                InstantSource.system()));
+                conditions,
+                clock));
         node.start();
         running.put(host, node);
         return node;
+    }
+
+    /** Sets the system clock of a host, running or not, this far ahead of the real time. */
+    void setClock(int host, Duration offset) {
+        clockOffsets.put(host, offset);
+        if (running.containsKey(host)) {
+            Objects.requireNonNull(clocks.get(host)).check();
+        }
     }
 
     NodeRunner node(int host) {
@@ -182,6 +202,7 @@ final class Hosts implements AutoCloseable {
         NodeRunner node = running.remove(host);
         if (node != null) {
             node.close();
+            Objects.requireNonNull(clocks.remove(host)).close();
         }
     }
 

@@ -11,6 +11,7 @@ import io.skep.api.SwarmNode.Status;
 import io.skep.certs.RootCertificateAuthority;
 import io.skep.certs.UnlockKey;
 import io.skep.manager.ClusterAccess;
+import io.skep.manager.Manager;
 import io.skep.wire.ClusterSpec;
 import io.skep.wire.Command;
 import io.skep.wire.CreateConfigRequest;
@@ -499,6 +500,10 @@ class NodeRunnerTest {
         for (int host = 1; host <= 3; host++) {
             moveListener(host);
             hosts.start(host, hosts.address(host + 10), hints);
+            if (host == 1) {
+                assertThat(((Manager) hosts.cluster(1)).isolationAfterMove().orElseThrow())
+                        .contains("from " + hosts.address(1) + " to " + hints[0], hosts.address(2), hosts.address(3));
+            }
         }
         Hosts.await("a leader", () -> configExists(2, "before"));
         Hosts.await(

@@ -1,0 +1,23 @@
+package io.skep.daemon.node;
+
+import io.skep.common.NodeCondition;
+import io.skep.daemon.node.SwarmAddresses.HostPort;
+import io.skep.daemon.node.SwarmFolder.Setup;
+import java.net.InetAddress;
+import java.util.List;
+
+/**
+ * The addresses that a node uses now.
+ *
+ * @param setup with these addresses, to be stored
+ * @param problems addresses that the host has lost and that the node cannot replace
+ */
+record NodeLocation(Setup setup, HostPort listen, HostPort advertise, List<NodeCondition> problems) {
+    NodeLocation {
+        problems = List.copyOf(problems);
+    }
+
+    InetAddress dataPath() {
+        return setup.dataPathAddress().isEmpty() ? advertise.host() : InetAddress.ofLiteral(setup.dataPathAddress());
+    }
+}

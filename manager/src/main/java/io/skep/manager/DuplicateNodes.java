@@ -1,0 +1,226 @@
+package io.skep.manager;
+
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.skep.common.NodeCondition;
+import io.skep.store.Consensus.Member;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ProbeSessionRequest;
+import io.skep.wire.ProbeSessionResponse;
+import io.skep.wire.SessionsGrpc;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Rejects a second host that uses the certificate of a connected node, as after cloning an SD card.
+ *
+ * <p>When a node registers from another address than before, all managers are asked about its old session. If the node
+ * resumes that session it is the same process, and if the old connection stays silent or has ended the node has moved.
+ * If the old connection answers, there are two hosts. This needs nothing from the node, so it holds for Docker Engines
+ * too. Managers of releases without this check count as holding no session.
+ *
+ * <p>Thread-safe. Remembers one rejected address per node, for {@link #REMEMBERED} after its last attempt.
+ */
+final class DuplicateNodes extends SessionsGrpc.SessionsImplBase {
+    private static final ProbeSessionResponse ABSENT = ProbeSessionResponse.getDefaultInstance();
+    private static final Duration LOOK_PERIOD = Duration.ofMillis(250);
+    private static final Duration LOOK_MAX = Duration.ofSeconds(2);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
+
+    /** A live connection is probed every second. Beyond this, {@link Link#silentNanos} may understate the silence. */
+    private static final Duration ANSWERED_WITHIN = Duration.ofMillis(1150);
+
+    /** How long the first host may take to restart or reconnect before a second one gets its place. */
+    private static final Duration HOLD = Duration.ofSeconds(10);
+
+    private static final Duration REMEMBERED = Duration.ofSeconds(30);
+
+    /** @param absentNanos when the first host was first found gone, if it is */
+    private record Rejection(String address, String message, long attemptNanos, boolean absent, long absentNanos) {}
+
+    private final ManagerPorts ports;
+    private final Dispatcher dispatcher;
+    private final long startNanos;
+    private final Map<String, Rejection> rejections = new LinkedHashMap<>();
+
+    DuplicateNodes(ManagerPorts ports, Dispatcher dispatcher) {
+        this.ports = ports;
+        this.dispatcher = dispatcher;
+        this.startNanos = ports.ticker().nanoTime();
+    }
+
+    /** Completes if the caller may register; fails with ALREADY_EXISTS if it is a second host. */
+    CompletableFuture<Void> admit(Caller caller, String sessionId) {
+        Node node = ports.store().state().nodes().get(caller.nodeId());
+        if (node == null
+                || node.getStatus().getAddr().isEmpty()
+                || node.getStatus().getAddr().equals(caller.address())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        ProbeSessionRequest request = ProbeSessionRequest.newBuilder()
+                .setNodeId(caller.nodeId())
+                .setSessionId(sessionId)
+                .build();
+        CompletableFuture<ProbeSessionResponse> found = node.getStatus().getState() == NodeStatus.State.DOWN
+                ? CompletableFuture.completedFuture(ABSENT)
+                : probeAll(request);
+        return found.thenAccept(answer -> {
+            if (!answer.getResumed()) {
+                decide(caller, node, answer.getLiveAddress(), sessionId.isEmpty());
+            }
+        });
+    }
+
+    private void decide(Caller caller, Node node, String liveAddress, boolean newProcess) {
+        boolean alone = ports.consensus().members().size() == 1;
+        long now = ports.ticker().nanoTime();
+        synchronized (this) {
+            forgetOld();
+            Rejection before = rejections.get(node.getId());
+            Rejection next = null;
+            if (!liveAddress.isEmpty() && !liveAddress.equals(caller.address())) {
+                next = new Rejection(caller.address(), message(node, liveAddress, caller.address()), now, false, 0);
+            } else if (before != null && before.address().equals(caller.address())) {
+                long since = before.absent() ? before.absentNanos() : now;
+                rejections.remove(node.getId());
+                if (now - since < HOLD.toNanos()) {
+                    next = new Rejection(before.address(), before.message(), now, true, since);
+                }
+            }
+            if (next != null) {
+                rejections.put(node.getId(), next);
+                throw Status.ALREADY_EXISTS.withDescription(next.message()).asRuntimeException();
+            }
+        }
+        // The only manager has no sessions when it starts, and a copy may call before the original does.
+        if (alone
+                && newProcess
+                && now - startNanos < HOLD.toNanos()
+                && node.getStatus().getState() != NodeStatus.State.DOWN
+                && !node.getId().equals(ports.consensus().selfId())) {
+            throw Status.UNAVAILABLE
+                    .withDescription("the manager has just started, and waits briefly for node " + node.getId()
+                            + " to return from its former address "
+                            + node.getStatus().getAddr())
+                    .asRuntimeException();
+        }
+    }
+
+    private static String message(Node node, String first, String second) {
+        return "duplicate node identity: the host at " + second + " is rejected because node " + node.getId() + " ("
+                + node.getDescription().getHostname() + ") is already connected from " + first
+                + "; its swarm directory was probably copied";
+    }
+
+    /** The hosts that this manager has rejected lately. */
+    synchronized List<NodeCondition> conditions() {
+        forgetOld();
+        List<NodeCondition> conditions = new ArrayList<>();
+        rejections.forEach((nodeId, rejection) -> conditions.add(new NodeCondition(
+                NodeCondition.Type.DUPLICATE_IDENTITY,
+                nodeId,
+                rejection.message(),
+                "on the copy, leave the swarm and join again as a new node:\ndocker swarm leave --force")));
+        return conditions;
+    }
+
+    private void forgetOld() {
+        long now = ports.ticker().nanoTime();
+        rejections.values().removeIf(rejection -> now - rejection.attemptNanos() > REMEMBERED.toNanos());
+    }
+
+    /** Completes with the first answer that knows of a session, or when all have answered. */
+    private CompletableFuture<ProbeSessionResponse> probeAll(ProbeSessionRequest request) {
+        List<CompletableFuture<ProbeSessionResponse>> answers = new ArrayList<>();
+        answers.add(probeHere(request));
+        for (Member member : ports.consensus().members()) {
+            if (!member.nodeId().equals(ports.consensus().selfId()) && member.reachable()) {
+                answers.add(probeAt(member, request));
+            }
+        }
+        CompletableFuture<ProbeSessionResponse> first = new CompletableFuture<>();
+        CompletableFuture<?>[] handled = answers.stream()
+                .map(answer -> answer.thenAccept(response -> {
+                    if (!response.equals(ABSENT)) {
+                        first.complete(response);
+                    }
+                }))
+                .toArray(CompletableFuture<?>[]::new);
+        var _ = CompletableFuture.allOf(handled).thenRun(() -> first.complete(ABSENT));
+        return first;
+    }
+
+    private CompletableFuture<ProbeSessionResponse> probeAt(Member member, ProbeSessionRequest request) {
+        CompletableFuture<ProbeSessionResponse> answer = new CompletableFuture<>();
+        SessionsGrpc.newStub(ports.peers().to(member.nodeId(), member.address()))
+                .withDeadline(Deadline.after(CALL_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS, ports.ticker()))
+                .probe(request, new StreamObserver<>() {
+                    @Override
+                    public void onNext(ProbeSessionResponse response) {
+                        answer.complete(response);
+                    }
+
+                    @Override
+                    public void onError(Throwable failure) {
+                        answer.complete(ABSENT);
+                    }
+
+                    @Override
+                    public void onCompleted() {
+                        answer.complete(ABSENT);
+                    }
+                });
+        return answer;
+    }
+
+    @Override
+    public void probe(ProbeSessionRequest request, StreamObserver<ProbeSessionResponse> response) {
+        Replies.send(probeHere(request), response, answer -> answer);
+    }
+
+    private CompletableFuture<ProbeSessionResponse> probeHere(ProbeSessionRequest request) {
+        NodeSession session = dispatcher.session(request.getNodeId());
+        if (session == null) {
+            return CompletableFuture.completedFuture(ABSENT);
+        }
+        if (session.id().equals(request.getSessionId())) {
+            return CompletableFuture.completedFuture(
+                    ProbeSessionResponse.newBuilder().setResumed(true).build());
+        }
+        CompletableFuture<ProbeSessionResponse> answer = new CompletableFuture<>();
+        look(session, ports.ticker().nanoTime(), answer);
+        return answer;
+    }
+
+    private void look(NodeSession session, long sinceNanos, CompletableFuture<ProbeSessionResponse> answer) {
+        Link link = session.link();
+        long waited = ports.ticker().nanoTime() - sinceNanos;
+        boolean own = session.nodeId().equals(ports.consensus().selfId());
+        if (!session.isConnected() || (link == null ? !own : !link.isOpen()) || waited > LOOK_MAX.toNanos()) {
+            answer.complete(ABSENT);
+            return;
+        }
+        // The kernel counts in coarse ticks, so only an answer well after the start proves anything.
+        if (link == null
+                || link.silentNanos() < Math.min(waited - LOOK_PERIOD.toNanos() / 2, ANSWERED_WITHIN.toNanos())) {
+            answer.complete(ProbeSessionResponse.newBuilder()
+                    .setLiveAddress(session.address())
+                    .build());
+            return;
+        }
+        try {
+            var _ = ports.executor()
+                    .schedule(() -> look(session, sinceNanos, answer), LOOK_PERIOD.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException e) {
+            answer.complete(ABSENT);
+        }
+    }
+}

@@ -1,5 +1,6 @@
 package io.skep.api;
 
+import io.skep.common.NodeCondition;
 import io.skep.manager.ClusterAccess;
 import io.skep.network.kernel.Differences.Difference;
 import io.skep.network.kernel.Subnet;
@@ -21,6 +22,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>What is changing differs for a moment. So it looks again until nothing differs, for up to the seconds that the
  * caller gives.
+ *
+ * <p>The parameter {@code scope} selects the checks: {@code host} (the default) for that comparison, {@code paths} for
+ * probes of the paths to the other nodes, or {@code all}.
  */
 final class NetworkCheckEndpoints {
     private static final int WAIT_SECONDS_MAX = 300;
@@ -40,17 +44,44 @@ final class NetworkCheckEndpoints {
 
     private Reply check(Call call) throws IOException, InterruptedException {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds(call.query("wait")));
-        List<Difference> found = engineGate.engine().networkDifferences(given());
-        while (!found.isEmpty() && System.nanoTime() < until) {
-            Thread.sleep(PAUSE_MILLIS);
-            found = engineGate.engine().networkDifferences(given());
+        String scope = call.query("scope").isEmpty() ? "host" : call.query("scope");
+        if (!List.of("host", "paths", "all").contains(scope)) {
+            throw new ApiException(400, "invalid scope \"" + scope + "\": expected host, paths or all");
         }
-        List<Difference> last = found;
-        return Reply.json(JsonOut.object(out -> out.array("Differences", last, (item, each) -> {
-            item.text("Where", each.where());
-            item.text("What", each.what());
-            item.text("WayOut", each.wayOut());
-        })));
+        List<NodeCondition> paths = scope.equals("host")
+                ? List.of()
+                : settled(() -> engineGate.engine().networks().dataPath().check(), until);
+        List<Difference> differences = scope.equals("paths")
+                ? List.of()
+                : settled(() -> engineGate.engine().networkDifferences(given()), until);
+        return Reply.json(JsonOut.object(out -> {
+            out.array("Differences", differences, (item, each) -> {
+                item.text("Where", each.where());
+                item.text("What", each.what());
+                item.text("WayOut", each.wayOut());
+            });
+            if (!scope.equals("host")) {
+                out.array("Paths", paths, (item, each) -> {
+                    item.text("Address", each.subject());
+                    item.text("Message", each.message());
+                    item.texts("Fix", each.fix().lines().toList());
+                });
+            }
+        }));
+    }
+
+    private interface Check<T> {
+        List<T> run() throws IOException, InterruptedException;
+    }
+
+    /** Repeats a check until it finds nothing or the time is up. */
+    private static <T> List<T> settled(Check<T> check, long untilNanos) throws IOException, InterruptedException {
+        List<T> found = check.run();
+        while (!found.isEmpty() && System.nanoTime() < untilNanos) {
+            Thread.sleep(PAUSE_MILLIS);
+            found = check.run();
+        }
+        return found;
     }
 
     private static int seconds(String text) {

@@ -401,7 +401,8 @@ final class RoutingMeshTest {
         try (DatagramSocket local =
                         machines.get("a").run(() -> new DatagramSocket(53, InetAddress.ofLiteral("127.0.0.1")));
                 DatagramSocket remote = machines.datagrams("b")) {
-            Machines.send(remote, "252.0.0.1", 53);
+            machines.run("b", "ip route add 198.51.100.1 via 252.0.0.1");
+            Machines.send(remote, "198.51.100.1", 53);
             local.setSoTimeout(200);
             assertThatThrownBy(() -> local.receive(new DatagramPacket(new byte[1], 1)))
                     .hasMessageContaining("timed out");

@@ -1,0 +1,176 @@
+package io.skep.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Who reaches what through the routing mesh, and what nodes report when a port or a path is not usable. */
+@ExtendWith(Evidence.class)
+class MeshPathsTest {
+    private static final String IMAGE = "perl:1";
+    private static final String WEB = """
+            mkdir /www; echo "$0" >/www/index.html
+            httpd -p 81 -h /www; exec httpd -f -p 80 -h /www
+            """;
+
+    /** Answers each packet to UDP port 5000 with $VERSION. */
+    private static final String UDP = """
+            socket(S, 2, 2, 0); bind(S, pack("Snx12", 2, 5000));
+            while ($from = recv(S, $_, 9, 0)) { send(S, $ENV{VERSION}, 0, $from) }
+            """;
+
+    private final Lab lab = new Lab("mesh", "10.91.9");
+    private final Swarm swarm = new Swarm(lab);
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    @Test
+    void publishedPortsAnswerEverywhereAndFaultsAreReported() throws IOException {
+        Host manager = lab.add(1);
+        Host worker = lab.add(2);
+        manager.startWithContainers();
+        worker.startWithContainers();
+        manager.load(lab.image(IMAGE, List.of("/usr/bin/perl")));
+        swarm.init(manager);
+        swarm.join(worker, "worker");
+        // First, as nodes take their time to report it. The worker's session is an established connection.
+        Await.until("the worker is ready", Swarm.SOON, () -> manager.exec("ss", "-Htn", "sport = 2377")
+                .out()
+                .contains(worker.address()), () -> "");
+        nft(manager, "add table inet filter; add chain inet filter input { type filter hook input priority 0; };"
+                + " add rule inet filter input iifname != lo ip saddr " + worker.address()
+                + " tcp dport 2377 ct state new drop");
+
+        manager.exec("sh", "-c", "busybox httpd -f -p 9100 >/dev/null 2>&1 & echo $! >/run/holder.pid").expect();
+        manager.docker("network", "create", "--driver", "overlay", "backend").expect();
+        create("shop", "-p 8080:80 -p 9100:80 -p mode=host,published=8090,target=80", "sh", "-c", WEB, "shop");
+        create("blog", "-p 8081:80 --network backend", "sh", "-c", WEB, "blog");
+        create("udp", "-p 5000:5000/udp -p mode=host,published=5001,target=5000,protocol=udp -e VERSION=1", "perl", "-e", UDP);
+        List.of("shop", "blog", "udp").forEach(service -> swarm.awaitRunning(manager, service, 1));
+
+        tasksReachPublishedPortsOnly(manager, worker);
+        aPortConflictIsLimitedToItsNode(manager, worker);
+        udpFlowsFollowAnUpdate(manager, worker);
+        aBlockedPathIsReported(manager, worker);
+    }
+
+    private static void nft(Host host, String commands) {
+        host.exec("nft", commands).expect();
+    }
+
+    private void create(String name, String flags, String... command) {
+        List<String> all = new ArrayList<>(List.of(("service create --detach --no-resolve-image --stop-signal KILL"
+                        + " --constraint node.role==manager --name " + name + " " + flags + " " + IMAGE)
+                .split(" ", -1)));
+        all.addAll(List.of(command));
+        lab.host(1).docker(all.toArray(String[]::new)).expect();
+    }
+
+    private static String container(Host host, String service) {
+        return host.docker("ps", "-q", "--filter", "name=" + service + ".1").expect();
+    }
+
+    private static void awaitPage(Host from, String url, String page) {
+        Await.untilEquals(url + " answers", Swarm.SOON, page, () -> from.exec("curl", "-sm2", url)
+                .out()
+                .strip());
+    }
+
+    private static void tasksReachPublishedPortsOnly(Host manager, Host worker) {
+        awaitPage(worker, worker.address() + ":8080", "shop");
+        String blog = container(manager, "blog");
+        String fetch = "for url in %1$s:8080 %1$s:8090 %2$s:8080; do timeout 20 wget -qO- http://$url; done"
+                .formatted(manager.address(), worker.address());
+        assertThat(manager.docker("exec", blog, "sh", "-c", fetch).lines()).containsExactly("shop", "shop", "shop");
+        assertThat(manager.docker("run", "--rm", IMAGE, "sh", "-c", fetch).lines())
+                .containsExactly("shop", "shop", "shop");
+
+        String format = "{{.NetworkSettings.Networks.ingress.IPAddress}}";
+        String shop = manager.docker("inspect", "-f", format, container(manager, "shop")).expect();
+        assertThat(manager.docker("exec", blog, "timeout", "1", "wget", "-qO-", "http://" + shop + ":81").out())
+                .isEmpty();
+        assertThat(manager.docker("exec", blog, "timeout", "1", "nslookup", shop).out()).doesNotContain("shop");
+        // Replicas that advertise the address of their host name must get one that the others can use.
+        assertThat(manager.docker("exec", blog, "hostname", "-i").expect())
+                .isEqualTo(manager.docker("inspect", "-f", format.replace("ingress", "backend"), blog).expect());
+    }
+
+    private static void aPortConflictIsLimitedToItsNode(Host manager, Host worker) {
+        awaitPage(worker, worker.address() + ":9100", "shop");
+        awaitReport(manager, "why", "shop", "port 9100/tcp of service shop", "busybox (process ");
+        manager.exec("sh", "-c", "kill $(cat /run/holder.pid)").expect();
+        awaitPage(worker, manager.address() + ":9100", "shop");
+        assertThat(manager.docker("info").err()).doesNotContain("9100");
+    }
+
+    private static void awaitReport(Host host, String command, String argument, String... parts) {
+        Await.until(
+                "skep " + command + " reports " + parts[0],
+                Swarm.SOON,
+                () -> List.of(parts).stream().allMatch(host.skep(command, argument).out()::contains),
+                () -> host.skep(command, argument).out());
+    }
+
+    private static void udpFlowsFollowAnUpdate(Host manager, Host worker) throws IOException {
+        try (DatagramSocket direct = new DatagramSocket();
+                DatagramSocket forwarded = new DatagramSocket();
+                DatagramSocket hostMode = new DatagramSocket()) {
+            for (String version : List.of("1", "2")) {
+                Await.untilEquals(
+                        "version " + version + " answers",
+                        Swarm.SOON,
+                        version.repeat(3),
+                        () -> ask(direct, manager, 5000) + ask(forwarded, worker, 5000) + ask(hostMode, manager, 5001));
+                if (version.equals("1")) {
+                    manager.docker("service", "update", "-d", "--no-resolve-image", "--env-add", "VERSION=2", "udp")
+                            .expect();
+                }
+            }
+        }
+    }
+
+    private static String ask(DatagramSocket socket, Host host, int port) {
+        try {
+            socket.setSoTimeout(50);
+            socket.send(new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral(host.address()), port));
+            DatagramPacket answer = new DatagramPacket(new byte[9], 9);
+            socket.receive(answer);
+            return new String(answer.getData(), 0, answer.getLength(), StandardCharsets.UTF_8);
+        } catch (SocketTimeoutException e) {
+            return "-";
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void aBlockedPathIsReported(Host manager, Host worker) throws IOException {
+        String blocked = "this node and " + manager.address() + " is blocked on 2377/tcp (cluster management)";
+        Await.until(
+                "the worker reports the path",
+                Duration.ofMinutes(2),
+                () -> worker.docker("info").err().contains(blocked),
+                () -> worker.docker("info").err());
+        Shell.Result check = worker.skep("net", "check", "--wait", "0");
+        assertThat(check.status()).isEqualTo(1);
+        assertThat(check.out()).contains(blocked + "\n", "ufw allow 2377/tcp");
+        nft(manager, "delete table inet filter");
+        worker.skep("net", "check").expect();
+        assertThat(Files.readString(manager.log())).doesNotContain("is blocked");
+    }
+}

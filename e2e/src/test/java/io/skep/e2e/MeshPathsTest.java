@@ -50,18 +50,28 @@ class MeshPathsTest {
         swarm.init(manager);
         swarm.join(worker, "worker");
         // First, as nodes take their time to report it. The worker's session is an established connection.
-        Await.until("the worker is ready", Swarm.SOON, () -> manager.exec("ss", "-Htn", "sport = 2377")
-                .out()
-                .contains(worker.address()), () -> "");
-        nft(manager, "add table inet filter; add chain inet filter input { type filter hook input priority 0; };"
-                + " add rule inet filter input iifname != lo ip saddr " + worker.address()
-                + " tcp dport 2377 ct state new drop");
+        Await.until(
+                "the worker is ready",
+                Swarm.SOON,
+                () -> manager.exec("ss", "-Htn", "sport = 2377").out().contains(worker.address()),
+                () -> "");
+        nft(
+                manager,
+                "add table inet filter; add chain inet filter input { type filter hook input priority 0; };"
+                        + " add rule inet filter input iifname != lo ip saddr " + worker.address()
+                        + " tcp dport 2377 ct state new drop");
 
-        manager.exec("sh", "-c", "busybox httpd -f -p 9100 >/dev/null 2>&1 & echo $! >/run/holder.pid").expect();
+        manager.exec("sh", "-c", "busybox httpd -f -p 9100 >/dev/null 2>&1 & echo $! >/run/holder.pid")
+                .expect();
         manager.docker("network", "create", "--driver", "overlay", "backend").expect();
         create("shop", "-p 8080:80 -p 9100:80 -p mode=host,published=8090,target=80", "sh", "-c", WEB, "shop");
         create("blog", "-p 8081:80 --network backend", "sh", "-c", WEB, "blog");
-        create("udp", "-p 5000:5000/udp -p mode=host,published=5001,target=5000,protocol=udp -e VERSION=1", "perl", "-e", UDP);
+        create(
+                "udp",
+                "-p 5000:5000/udp -p mode=host,published=5001,target=5000,protocol=udp -e VERSION=1",
+                "perl",
+                "-e",
+                UDP);
         List.of("shop", "blog", "udp").forEach(service -> swarm.awaitRunning(manager, service, 1));
 
         tasksReachPublishedPortsOnly(manager, worker);
@@ -87,9 +97,11 @@ class MeshPathsTest {
     }
 
     private static void awaitPage(Host from, String url, String page) {
-        Await.untilEquals(url + " answers", Swarm.SOON, page, () -> from.exec("curl", "-sm2", url)
-                .out()
-                .strip());
+        Await.untilEquals(
+                url + " answers",
+                Swarm.SOON,
+                page,
+                () -> from.exec("curl", "-sm2", url).out().strip());
     }
 
     private static void tasksReachPublishedPortsOnly(Host manager, Host worker) {
@@ -102,13 +114,18 @@ class MeshPathsTest {
                 .containsExactly("shop", "shop", "shop");
 
         String format = "{{.NetworkSettings.Networks.ingress.IPAddress}}";
-        String shop = manager.docker("inspect", "-f", format, container(manager, "shop")).expect();
-        assertThat(manager.docker("exec", blog, "timeout", "1", "wget", "-qO-", "http://" + shop + ":81").out())
+        String shop = manager.docker("inspect", "-f", format, container(manager, "shop"))
+                .expect();
+        assertThat(manager.docker("exec", blog, "timeout", "1", "wget", "-qO-", "http://" + shop + ":81")
+                        .out())
                 .isEmpty();
-        assertThat(manager.docker("exec", blog, "timeout", "1", "nslookup", shop).out()).doesNotContain("shop");
+        assertThat(manager.docker("exec", blog, "timeout", "1", "nslookup", shop)
+                        .out())
+                .doesNotContain("shop");
         // Replicas that advertise the address of their host name must get one that the others can use.
         assertThat(manager.docker("exec", blog, "hostname", "-i").expect())
-                .isEqualTo(manager.docker("inspect", "-f", format.replace("ingress", "backend"), blog).expect());
+                .isEqualTo(manager.docker("inspect", "-f", format.replace("ingress", "backend"), blog)
+                        .expect());
     }
 
     private static void aPortConflictIsLimitedToItsNode(Host manager, Host worker) {
@@ -123,7 +140,8 @@ class MeshPathsTest {
         Await.until(
                 "skep " + command + " reports " + parts[0],
                 Swarm.SOON,
-                () -> List.of(parts).stream().allMatch(host.skep(command, argument).out()::contains),
+                () -> List.of(parts).stream()
+                        .allMatch(host.skep(command, argument).out()::contains),
                 () -> host.skep(command, argument).out());
     }
 

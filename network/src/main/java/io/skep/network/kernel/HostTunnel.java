@@ -73,8 +73,10 @@ public final class HostTunnel implements AutoCloseable {
      * Creates the tunnel, or restores what is missing of it.
      *
      * @param addresses all of this host in it, including that of the kind
+     * @param encrypted whether a new link sends through IPsec; its kind must differ then, as it does by its MTU
      */
-    public static HostTunnel open(NetworkNamespace host, String name, Kind kind, List<Subnet> addresses)
+    public static HostTunnel open(
+            NetworkNamespace host, String name, Kind kind, List<Subnet> addresses, boolean encrypted)
             throws IOException {
         return host.run(() -> {
             Netlink netlink = Netlink.open();
@@ -86,7 +88,7 @@ public final class HostTunnel implements AutoCloseable {
                     there = Optional.empty();
                 }
                 if (there.isEmpty()) {
-                    add(netlink, name, kind);
+                    add(netlink, name, kind, encrypted);
                 }
                 int index = netlink.require(name).index();
                 // What comes from other hosts is from clients that this one has other ways to.
@@ -110,7 +112,7 @@ public final class HostTunnel implements AutoCloseable {
         });
     }
 
-    private static void add(Netlink netlink, String name, Kind kind) throws IOException {
+    private static void add(Netlink netlink, String name, Kind kind, boolean encrypted) throws IOException {
         NetlinkMessage message = new NetlinkMessage(
                         Netlink.NEW_LINK, Netlink.REQUEST | Netlink.ACKNOWLEDGE | Netlink.CREATE | Netlink.EXCLUSIVE)
                 .link(0, 0, 0, 0)
@@ -125,6 +127,9 @@ public final class HostTunnel implements AutoCloseable {
                 .attribute(Tunnels.VXLAN_PORT, new byte[] {(byte) (kind.port() >> 8), (byte) kind.port()});
         if (kind.six()) {
             message.attribute(Tunnels.VXLAN_GROUP6, new byte[16]);
+        }
+        if (encrypted) {
+            Tunnels.useEncryptedSourcePorts(message);
         }
         message.end(data).end(info);
         netlink.change(message, "make the link " + name + " to other hosts (VXLAN " + kind.identifier() + ")");

@@ -70,6 +70,7 @@ final class RoutingMesh {
     private static final int IDENTIFIER = 0xfffffe;
 
     private static final int MTU = 1450;
+    private static final int MTU_ENCRYPTED = 1424;
     private static final int BIND_RETRY_SECONDS = 1;
     private static final int BEHIND_TUNNEL = 250;
 
@@ -223,9 +224,10 @@ final class RoutingMesh {
                         ingress.tunnelPort(),
                         hardware(end),
                         addresses.getFirst(),
-                        MTU,
+                        ingress.encrypted() ? MTU_ENCRYPTED : MTU,
                         end.getAddress().length == 16),
-                addresses);
+                addresses,
+                ingress.encrypted());
     }
 
     /** This host's addresses in the tunnel: one among those of tasks, one among those of hosts. */

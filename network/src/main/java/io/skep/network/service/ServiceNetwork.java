@@ -75,13 +75,25 @@ public interface ServiceNetwork extends AutoCloseable {
      * @param bridge name of the bridge by which containers in overlay networks reach the outside
      * @param balancer a namespace that is in the ingress network with {@code address}: by it, tasks on stock engines
      *     are reached; nothing while there is none
+     * @param encrypted whether packets between nodes go through IPsec
      */
     record Ingress(
             Subnet address,
             InetAddress tunnelEnd,
             int tunnelPort,
             String bridge,
-            @Nullable NetworkNamespace balancer) {}
+            @Nullable NetworkNamespace balancer,
+            boolean encrypted) {
+        /** In an ingress network without encryption. */
+        public Ingress(
+                Subnet address,
+                InetAddress tunnelEnd,
+                int tunnelPort,
+                String bridge,
+                @Nullable NetworkNamespace balancer) {
+            this(address, tunnelEnd, tunnelPort, bridge, balancer, false);
+        }
+    }
 
     /** Begins to publish ports on this node, with what it is told of them before or after. */
     void joinIngress(Ingress ingress) throws IOException;

@@ -392,9 +392,7 @@ final class RoutingMeshTest {
         machines.run("b", "ip rule add ipproto tcp table 7");
         assertThat(machines.isDropped("b", "10.0.0.1", 22)).isTrue();
         assertThat(machines.isDropped("b", "172.18.0.3", 80)).isTrue();
-        // Untracked, so that only the rule for loopback addresses stands between the packet and the socket.
-        machines.nft(
-                "a", "table ip t { chain c { type filter hook prerouting priority -400; udp dport 53 notrack; }; }");
+        // A packet for the other host's loopback.
         machines.nft(
                 "b",
                 "table ip t { chain c { type filter hook postrouting priority 200; udp dport 53 ip daddr set 127.0.0.1; }; }");

@@ -147,7 +147,7 @@ public final class StandardErrorLog implements LoggingProvider {
                 : plain(Instant.now(), asked, message, exception);
         synchronized (STANDARD_ERROR) {
             try {
-                STANDARD_ERROR.write(line.getBytes(StandardCharsets.UTF_8));
+                STANDARD_ERROR.write(JournalPriority.mark(asked, line).getBytes(StandardCharsets.UTF_8));
             } catch (IOException _) {
                 // Nobody reads the log any more, and there is no other place to say so.
                 level = Level.OFF;

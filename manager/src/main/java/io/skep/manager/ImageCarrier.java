@@ -232,15 +232,14 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         ClusterState now = state.get();
         List<String> others =
                 known.nodeIds().stream().filter(each -> !each.equals(asking)).toList();
-        Answer found =
-                newest(others.stream().filter(each -> isManager(now, each)).toList(), request);
+        Answer found = newest(others.stream().filter(each -> isManager(each)).toList(), request);
         boolean fromWorker = found == null && known.allManagers();
         if (fromWorker) {
             found = newest(
                     others.stream().filter(each -> isTrustedWorker(now, each)).toList(), request);
         }
         if (found != null && isPermitted(found, request)) {
-            pass(found, fromWorker && isManager(now, asking), reader);
+            pass(found, fromWorker && isManager(asking), reader);
             return;
         }
         if (found != null) {
@@ -250,17 +249,16 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         reader.out.onCompleted();
     }
 
-    private static boolean isManager(ClusterState state, String nodeId) {
-        Node node = state.nodes().get(nodeId);
-        return node != null && node.hasManagerStatus();
+    private boolean isManager(String nodeId) {
+        return consensus.members().stream().anyMatch(member -> member.nodeId().equals(nodeId));
     }
 
-    private static boolean isTrustedWorker(ClusterState state, String nodeId) {
+    private boolean isTrustedWorker(ClusterState state, String nodeId) {
         Node node = state.nodes().get(nodeId);
         Cluster cluster = state.cluster();
         return node != null
                 && cluster != null
-                && !node.hasManagerStatus()
+                && !isManager(nodeId)
                 && (!cluster.getAccess().getEnabled()
                         || node.getSpec()
                                 .getAnnotations()
@@ -341,7 +339,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         List<String> asked = state.get().nodes().values().stream()
                 .filter(node -> node.getStatus().getState() == NodeStatus.State.READY && SkepNodes.isSkep(node))
                 // Who builds images most often talks to a manager.
-                .sorted(Comparator.comparing((Node node) -> !node.hasManagerStatus()))
+                .sorted(Comparator.comparing((Node node) -> !isManager(node.getId())))
                 .limit(NODES_MAX)
                 .map(Node::getId)
                 .toList();
@@ -363,7 +361,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
             });
         }
         var _ = answers.await(SEARCH_MAX.toMillis(), TimeUnit.MILLISECONDS);
-        boolean allManagers = pending.stream().noneMatch(each -> isManager(state.get(), each));
+        boolean allManagers = pending.stream().noneMatch(each -> isManager(each));
         Holders all = new Holders(List.copyOf(found), allManagers, now);
         synchronized (holders) {
             holders.put(image, all);

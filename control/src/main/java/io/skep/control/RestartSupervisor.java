@@ -227,13 +227,23 @@ final class RestartSupervisor implements Loop {
         List<Task> runnable = slot.stream()
                 .filter(task -> task.getDesiredStateValue() <= TaskState.RUNNING_VALUE)
                 .toList();
-        if (!runnable.isEmpty() || slot.isEmpty() || Updater.isRollingBack(service)) {
+        if (!runnable.isEmpty() || slot.isEmpty()) {
             return runnable;
         }
         Task last = last(state, service, slot);
+        if (Updater.isRollingBack(service) && !isOfRollback(state, service, last)) {
+            return runnable;
+        }
         return last.getDesiredState() == TaskState.REMOVE || mayRestart(state, service, last)
                 ? List.of()
                 : List.of(last);
+    }
+
+    /** A rollback gives each slot one new try; the restart policy holds for the tasks of that try. */
+    private static boolean isOfRollback(ClusterState state, Service service, Task task) {
+        return !TaskFreshness.isDirty(state, service, task)
+                && !TaskStates.createdAt(task)
+                        .isBefore(Times.instant(service.getUpdateStatus().getStartedAt()));
     }
 
     /**

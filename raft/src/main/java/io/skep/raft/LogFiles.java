@@ -122,6 +122,8 @@ final class LogFiles implements AutoCloseable {
                 disk.delete(name);
             }
         }
+        // The names of a killed process's last files may not be on stable storage yet.
+        disk.syncDirectory();
         numbers.sort(null);
         Reader reader = new Reader();
         List<Segment> segments = new ArrayList<>();
@@ -409,7 +411,10 @@ final class LogFiles implements AutoCloseable {
             if (offset == file.headerBytes()) {
                 throw SealedFile.damaged(file.where(), offset, "its first record is missing");
             }
-            file.trustAll();
+            if (isLast) {
+                // A killed process leaves its last writes in the page cache, and this manager will acknowledge them.
+                file.sync();
+            }
             return segment;
         }
 

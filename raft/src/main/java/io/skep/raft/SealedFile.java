@@ -257,11 +257,6 @@ final class SealedFile implements Closeable {
         synced = newSize;
     }
 
-    /** Says that all that the file holds was found whole and is on stable storage. */
-    void trustAll() {
-        synced = size;
-    }
-
     byte[] readAll() throws IOException {
         if (size > Integer.MAX_VALUE - 16) {
             throw damaged(where, 0, "it has " + size + " bytes, more than is ever written");

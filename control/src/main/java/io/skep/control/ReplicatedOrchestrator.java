@@ -149,8 +149,7 @@ final class ReplicatedOrchestrator extends Orchestrator {
                         && service.hasSpecVersion()
                         && current.getFirst().hasSpecVersion()
                         && current.getFirst().getSpecVersion().equals(service.getSpecVersion())
-                        && (current.getFirst().getStatus().getStateValue() >= TaskState.RUNNING_VALUE
-                                || !Updater.isUnderWay(service));
+                        && !Updater.mayBeOfUpdate(service, current.getFirst());
                 filled.add(new Slot(key, current, plain));
             }
         });

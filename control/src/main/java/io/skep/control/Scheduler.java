@@ -296,6 +296,7 @@ final class Scheduler implements Loop {
             loads.changed(load);
             // No waiting task gains a node by this, but the reason that it gives may change.
             roomChanged = true;
+            boundToTry.addAll(boundByNode.getOrDefault(after.getNodeId(), Set.of()));
         }
     }
 

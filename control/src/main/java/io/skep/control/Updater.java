@@ -69,8 +69,14 @@ final class Updater implements Loop {
         return service.getUpdateStatus().getState() == UpdateState.ROLLBACK_STARTED;
     }
 
-    /** Returns whether tasks of the service that do not run yet may be those of an update. */
-    static boolean isUnderWay(Service service) {
+    /** Returns whether an update that is under way may have to wait for a task, or to watch it. */
+    static boolean mayBeOfUpdate(Service service, Task task) {
+        return isUnderWay(service)
+                && (task.getStatus().getStateValue() < TaskState.RUNNING_VALUE
+                        || !TaskStates.createdAt(task).isBefore(Times.instant(service.getUpdateStatus().getStartedAt())));
+    }
+
+    private static boolean isUnderWay(Service service) {
         return service.getUpdateStatus().getState() == UpdateState.UPDATING || isRollingBack(service);
     }
 

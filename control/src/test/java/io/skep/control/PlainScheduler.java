@@ -199,6 +199,7 @@ final class PlainScheduler implements Loop {
             counted.put(task.getId(), task);
             load(task.getNodeId()).add(task);
             roomChanged = true;
+            boundToTry.addAll(boundByNode.getOrDefault(task.getNodeId(), Set.of()));
         }
     }
 
@@ -222,10 +223,11 @@ final class PlainScheduler implements Loop {
             endNeverStarted(transaction, now, id);
         }
         neverStarted.clear();
-        for (String id : boundToTry) {
+        while (!boundToTry.isEmpty()) {
+            String id = boundToTry.iterator().next();
+            boundToTry.remove(id);
             confirm(transaction, now, id);
         }
-        boundToTry.clear();
         if (roomChanged && !waiting.isEmpty() && retryAt == null) {
             retryAt = now.plus(RETRY_DELAY);
         }

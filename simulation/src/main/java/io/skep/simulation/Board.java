@@ -1,5 +1,6 @@
 package io.skep.simulation;
 
+import java.util.function.Consumer;
 import io.grpc.Attributes;
 import io.skep.agent.AgentCore;
 import io.skep.agent.AgentListener;
@@ -52,9 +53,10 @@ final class Board {
     String nodeId;
 
     int joins;
-    /** The managers that it was last told of, which a daemon stores for gossip after a restart. */
+    /** The managers that it was last told of, for gossip after a restart; a task manager stores them itself. */
     private List<Peer> seeds = List.of();
 
+    private @Nullable SimulatedEngine engine;
     private @Nullable LogDisk disk;
     private @Nullable ManagerPart manager;
     private @Nullable AgentPart agent;
@@ -192,9 +194,9 @@ final class Board {
     }
 
     /** The agent, as it runs. */
-    final class AgentPart implements AgentListener, SimulatedRunner.Witness {
+    final class AgentPart implements AgentListener {
         final SimulatedProcess process;
-        final SimulatedRunner runner;
+        final NodeTasks runner;
         final SimulatedExecutor serial;
         private final AgentCore core;
         private final GossipRules.@Nullable Talker talker;
@@ -203,7 +205,13 @@ final class Board {
         AgentPart(String self) {
             this.self = self;
             process = new SimulatedProcess(world.time(), host, world.verdict()::unexpected);
-            runner = new SimulatedRunner(process, random, this, world.verdict(), world::isCalm);
+            Witness witness = new Witness(self);
+            if (engine == null && world.mix().taskManagers) {
+                engine = new SimulatedEngine(world, random, witness);
+            }
+            runner = engine == null
+                    ? new SimulatedRunner(process, random, witness, world.verdict(), world::isCalm)
+                    : new RealTasks(world, engine, process, random, witness, this::gossipWith);
             serial = SimulatedExecutor.serial(process);
             core = new AgentCore(
                     known,
@@ -228,8 +236,17 @@ final class Board {
 
         void start() {
             process.run(core::start);
-            if (talker != null && !seeds.isEmpty()) {
-                talker.managers(seeds);
+            if (!seeds.isEmpty()) {
+                gossipWith(seeds);
+            }
+            if (talker != null && engine != null) {
+                engine.running().forEach(container -> talker.starts(container.task));
+            }
+        }
+
+        private void gossipWith(List<Peer> managers) {
+            if (talker != null) {
+                talker.managers(managers);
             }
         }
 
@@ -240,11 +257,11 @@ final class Board {
 
         @Override
         public void message(SessionMessage message) {
-            if (talker != null && message.getManagersCount() > 0) {
+            if (engine == null && message.getManagersCount() > 0) {
                 seeds = message.getManagersList().stream()
                         .map(WeightedPeer::getPeer)
                         .toList();
-                talker.managers(seeds);
+                gossipWith(seeds);
             }
             if (message.hasNode()) {
                 NodeRole role = message.getNode().getRole();
@@ -258,34 +275,6 @@ final class Board {
         @Override
         public void disconnected(boolean wasRegistered, io.grpc.Status status) {
             world.trace().say("session", name(), () -> "ended: " + status.getCode() + " " + status.getDescription());
-        }
-
-        @Override
-        public void assigned(Task task) {
-            if (!task.getNodeId().equals(self)) {
-                throw world.verdict().broken("placement", name() + " is told to run a task of " + task.getNodeId());
-            }
-        }
-
-        @Override
-        public void starts(Task task) {
-            world.invariants().starts(self, task);
-            if (talker != null) {
-                talker.starts(task);
-            }
-        }
-
-        @Override
-        public void ends(String taskId) {
-            world.invariants().ends(self, taskId);
-            if (talker != null) {
-                talker.ends(taskId);
-            }
-        }
-
-        @Override
-        public void misses(Task task, String dependency) {
-            world.invariants().misses(self, task, dependency);
         }
 
         /** Stands for a new certificate: its role is that of the newest state, however old the word was to get one. */
@@ -317,6 +306,47 @@ final class Board {
             runner.crash();
             process.kill();
             world.network().killed(process);
+        }
+    }
+
+    /** Passes on what containers do, whether a daemon runs or not. */
+    private final class Witness implements SimulatedRunner.Witness {
+        private final String self;
+
+        Witness(String self) {
+            this.self = self;
+        }
+
+        @Override
+        public void assigned(Task task) {
+            if (!task.getNodeId().equals(self)) {
+                throw world.verdict().broken("placement", name() + " is told to run a task of " + task.getNodeId());
+            }
+        }
+
+        @Override
+        public void starts(Task task) {
+            world.invariants().starts(self, task);
+            gossip(talker -> talker.starts(task));
+        }
+
+        @Override
+        public void ends(String taskId) {
+            world.invariants().ends(self, taskId);
+            gossip(talker -> talker.ends(taskId));
+        }
+
+        private void gossip(Consumer<GossipRules.Talker> news) {
+            AgentPart daemon = agent;
+            GossipRules.Talker talker = daemon == null ? null : daemon.talker;
+            if (daemon != null && talker != null) {
+                daemon.process.run(() -> news.accept(talker));
+            }
+        }
+
+        @Override
+        public void misses(Task task, String dependency) {
+            world.invariants().misses(self, task, dependency);
         }
     }
 
@@ -447,6 +477,9 @@ final class Board {
             agent.end();
             agent = null;
         }
+        exitContainers(SimulatedEngine.KILLED);
+        discard();
+        engine = null;
         disk = null;
         seeds = List.of();
         nodeId = null;
@@ -473,6 +506,36 @@ final class Board {
             agent.process.kill();
             world.network().killed(agent.process);
             agent = null;
+        }
+        if (power) {
+            exitContainers(SimulatedEngine.KILLED);
+        }
+    }
+
+    /** The host stops its containers and goes off. */
+    void shutDown() {
+        exitContainers(SimulatedEngine.HOST_SHUTDOWN);
+        crash(true);
+    }
+
+    private void exitContainers(int code) {
+        if (engine != null) {
+            engine.exitAll(code);
+        }
+    }
+
+    /** Lets one of its containers end by itself. */
+    void killContainer(Random chance) {
+        SimulatedEngine.Container container = engine == null ? null : Wishes.pick(engine.running(), chance);
+        if (container != null) {
+            container.exit(chance.nextInt(4) == 0 ? 0 : SimulatedEngine.KILLED);
+        }
+    }
+
+    /** Deletes the real files that it has. */
+    void discard() {
+        if (engine != null) {
+            engine.discard();
         }
     }
 

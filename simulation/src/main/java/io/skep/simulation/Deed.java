@@ -34,6 +34,12 @@ record Deed(long atNanos, Kind kind, long seed) {
         REMOVE_CONFIG(1),
         CHANGE_CLUSTER(1),
         READ(8),
+        CHANGE_POLICIES(3),
+        ATTACH(1),
+        DETACH(1),
+        REPEAT_REQUEST(2),
+        /** At most once in a run: see {@link Mix#flood}. */
+        FLOOD(0),
         /** Comes with its own share of some runs: see {@link Plan}. */
         CHANGE_RULES(0),
         KILL(3, true),
@@ -47,7 +53,12 @@ record Deed(long atNanos, Kind kind, long seed) {
         SLOW_DISK(2, true),
         CLOCK_JUMP(2, true),
         LOSE_OFFICE(8, true),
-        HAND_OVER(2, true);
+        HAND_OVER(2, true),
+        PARTITION(2, true),
+        RESTART_DAEMON(3, true),
+        RESTART_MANAGERS(1, true),
+        REBOOT(1, true),
+        KILL_CONTAINER(3, true);
 
         private final int weight;
         private final boolean fault;

@@ -115,6 +115,48 @@ final class Faults {
                 say(deed, "to another manager");
                 world.quorum().depose();
             }
+            case PARTITION -> {
+                List<Board> side = boards.stream().filter(each -> random.nextBoolean()).toList();
+                say(deed, side + " for " + seconds(duration));
+                for (Board one : side) {
+                    for (Board each : boards) {
+                        if (!side.contains(each)) {
+                            cut(one, each);
+                            cut(each, one);
+                            later(duration, () -> {
+                                mend(one, each);
+                                mend(each, one);
+                            });
+                        }
+                    }
+                }
+            }
+            case RESTART_DAEMON -> {
+                // Short enough for the node to keep its tasks.
+                long away = random.nextLong(3 * SECOND);
+                say(deed, other + " for " + seconds(away));
+                other.crash(false);
+                later(away, other::comeBack);
+            }
+            case RESTART_MANAGERS -> {
+                say(deed, "all");
+                boolean power = random.nextBoolean();
+                for (Board each : boards) {
+                    if (each.manager() != null) {
+                        each.crash(power);
+                        later(random.nextLong(2 * SECOND), each::comeBack);
+                    }
+                }
+            }
+            case REBOOT -> {
+                say(deed, other + " for " + seconds(duration));
+                other.shutDown();
+                later(duration, other::comeBack);
+            }
+            case KILL_CONTAINER -> {
+                say(deed, "on " + other);
+                other.killContainer(random);
+            }
             default -> throw new IllegalArgumentException(deed.kind() + " is no bad luck");
         }
     }

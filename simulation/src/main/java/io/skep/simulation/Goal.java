@@ -35,7 +35,11 @@ final class Goal {
         found = found == null ? nodes(state) : found;
         for (Service service : state.services().values()) {
             found = found == null ? service(state, service) : found;
+            found = found == null ? world.invariants().slots().missing(state, service) : found;
+            found = found == null ? HistoryRules.missing(state, service) : found;
+            found = found == null ? AllocationRules.missing(state, service, world.invariants().taken()) : found;
         }
+        found = found == null ? AllocationRules.missing(state) : found;
         return found == null ? tasks(state) : found;
     }
 
@@ -185,9 +189,7 @@ final class Goal {
                 continue;
             }
             replaceable.add(task);
-            if (!task.getSpec()
-                    .getContainer()
-                    .equals(service.getSpec().getTask().getContainer())) {
+            if (Tasks.isOutdated(state, service, task)) {
                 return "a task of " + name + " is of an old version";
             }
         }
@@ -215,7 +217,8 @@ final class Goal {
                 .count();
     }
 
-    private static boolean fits(Node node, Service service) {
+    /** Returns whether a global service may begin a task on a node. */
+    static boolean fits(Node node, Service service) {
         return node.getStatus().getState() == NodeStatus.State.READY
                 && node.getSpec().getAvailability() == Availability.ACTIVE
                 && fits(node, service.getSpec().getTask().getPlacement());
@@ -318,8 +321,7 @@ final class Goal {
             if (!told.equals(new HashSet<>(agent.runner.tasks()))) {
                 return board + " knows tasks " + agent.runner.tasks() + " and should know " + told;
             }
-            Set<String> has = new HashSet<>(agent.runner.secrets());
-            has.addAll(agent.runner.configs());
+            Set<String> has = new HashSet<>(agent.runner.dependencies());
             // What was removed while a task uses it stays there as long as the task.
             if (!has.containsAll(needed) || !used.containsAll(has)) {
                 return board + " has secrets and configs " + has + " and needs " + needed;

@@ -9,18 +9,18 @@ import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.wire.AssignmentChange;
 import io.skep.wire.AssignmentsMessage;
-import io.skep.wire.CommandResult;
+
 import io.skep.wire.ConfigReference;
 import io.skep.wire.Endpoint;
 import io.skep.wire.LogEntry;
-import io.skep.wire.LogTransaction;
+
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
-import io.skep.wire.RequestOutcome;
+
 import io.skep.wire.ResourceReference;
 import io.skep.wire.SecretReference;
 import io.skep.wire.Service;
@@ -35,6 +35,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Invariants {
     private static final String HISTORY = "one history";
-    private static final String ACKNOWLEDGED = "acknowledged is done, once";
+    
     private static final String ORDER = "reads see all writes before them";
     private static final String BACKWARD = "task states never go back";
     private static final String SLOTS = "tasks of a slot";
@@ -54,7 +55,7 @@ final class Invariants {
     private static final String OWNERS = "one owner";
     private static final String SECRETS = "secrets where needed";
 
-    private static final String ENFORCED = "task rejected by constraint enforcer";
+    
     private static final int PATIENCE_SECONDS = 59;
 
     private record Running(Task task, String nodeId) {}
@@ -70,9 +71,6 @@ final class Invariants {
     private final Map<Long, ClusterState> states = new HashMap<>();
     private ClusterState state = ClusterState.empty();
 
-    /** For each request that is part of the history: the version that holds its effect, and the answer. */
-    private final Map<String, Answered> answered = new HashMap<>();
-
     private long versionSeen;
 
     private final Map<String, String> owners = new HashMap<>();
@@ -84,17 +82,35 @@ final class Invariants {
     private final ServiceRules services;
     private final NetworkRules networks;
     private final CallerRules callers;
+    private final RequestRules requests;
+    private final UpdateRules updates;
+    private final SlotRules slots;
+    private final AllocationRules allocations;
+    private final SpreadRules spread;
+    private final LongUnaryOperator termOfEntry;
     private int commits;
 
-    private record Answered(long version, CommandResult result) {}
-
-    Invariants(Verdict verdict, Trace trace, VirtualTime time) {
+    Invariants(Verdict verdict, Trace trace, VirtualTime time, LongUnaryOperator termOfEntry) {
+        this.termOfEntry = termOfEntry;
+        this.requests = new RequestRules(verdict);
+        this.updates = new UpdateRules(verdict);
+        this.slots = new SlotRules(verdict);
+        this.allocations = new AllocationRules(verdict);
+        this.spread = new SpreadRules(verdict);
         this.verdict = verdict;
         this.trace = trace;
         this.time = time;
         this.services = new ServiceRules(verdict);
         this.networks = new NetworkRules(verdict);
         this.callers = new CallerRules(verdict);
+    }
+
+    RequestRules requests() {
+        return requests;
+    }
+
+    SlotRules slots() {
+        return slots;
     }
 
     CallerRules callers() {
@@ -150,14 +166,19 @@ final class Invariants {
         time.note(entry.hashCode());
         state = commit.after();
         states.put(state.version(), state);
-        takeAnswers(entry, commit);
+        trace.say("commit", manager, () -> "entry " + index + " version " + commit.after().version() + ": " + describe(commit));
+        LogEntry logged = parse(entry);
+        Change change = Change.of(commit, Tasks.instant(logged.getAt()), termOfEntry.applyAsLong(index));
+        callers.committed(logged, commit);
+        requests.committed(logged, change);
         checkEvents(commit);
-        if (trace.isOn()) {
-            trace.say(
-                    "commit",
-                    manager,
-                    () -> "entry " + index + " version " + commit.after().version() + ": " + describe(commit));
-        }
+        allocations.check(change);
+        spread.check(change, commit.events().stream().allMatch(event -> event.after() != null && (!(event.after() instanceof Task task) || Tasks.isLive(task))));
+        change.forEachService((service, tasks) -> {
+            slots.check(change, service, tasks);
+            updates.check(change, service, tasks);
+            HistoryRules.check(verdict, change, service, tasks);
+        });
     }
 
     /** A manager took over a whole state. */
@@ -184,6 +205,26 @@ final class Invariants {
     private void requireSame(String manager, ClusterState found, ClusterState expected) {
         for (Kind<?> kind : Kind.ALL) {
             requireSame(manager, found, expected, kind);
+        }
+        requests.requireRemembered(manager, found);
+        checkIndexes(manager, found);
+    }
+
+    /** The tasks by service and by node are those of the table. */
+    private void checkIndexes(String manager, ClusterState found) {
+        Map<String, Set<Task>> byService = new HashMap<>();
+        Map<String, Set<Task>> byNode = new HashMap<>();
+        found.services().values().forEach(service -> byService.put(service.getId(), new HashSet<>()));
+        found.nodes().values().forEach(node -> byNode.put(node.getId(), new HashSet<>()));
+        for (Task task : found.tasks().values()) {
+            byService.getOrDefault(task.getServiceId(), new HashSet<>()).add(task);
+            byNode.getOrDefault(task.getNodeId(), new HashSet<>()).add(task);
+        }
+        boolean right = byService.entrySet().stream().allMatch(each -> each.getValue().equals(new HashSet<>(found.tasksOfService(each.getKey()))))
+                && byNode.entrySet().stream().allMatch(each -> each.getValue().equals(new HashSet<>(found.tasksOfNode(each.getKey()))))
+                && found.services().values().stream().allMatch(service -> service.equals(found.services().byName(Tasks.name(service))));
+        if (!right) {
+            throw verdict.broken(HISTORY, manager + " has an index that differs from its table in version " + found.version());
         }
     }
 
@@ -225,25 +266,11 @@ final class Invariants {
         return 31L * after.hashCode() * event.id().hashCode();
     }
 
-    private void takeAnswers(ByteString entry, Commit commit) {
-        LogEntry logged;
+    private static LogEntry parse(ByteString entry) {
         try {
-            logged = LogEntry.parseFrom(entry);
+            return LogEntry.parseFrom(entry);
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException(e);
-        }
-        callers.committed(logged, commit);
-        for (LogTransaction transaction : logged.getTransactionsList()) {
-            for (RequestOutcome outcome : transaction.getOutcomesList()) {
-                Answered before =
-                        answered.put(outcome.getRequestId(), new Answered(state.version(), outcome.getResult()));
-                if (before != null) {
-                    throw verdict.broken(
-                            ACKNOWLEDGED,
-                            "request " + outcome.getRequestId() + " was carried out in version " + before.version()
-                                    + " and again in version " + state.version());
-                }
-            }
         }
     }
 
@@ -255,41 +282,12 @@ final class Invariants {
     }
 
     /** A caller was told that its command is done. */
-    void acknowledged(String manager, String requestId, boolean remembered, long version, long localVersion) {
-        Answered known = answered.get(requestId);
-        if (remembered && known == null) {
-            throw verdict.broken(
-                    ACKNOWLEDGED,
-                    manager + " acknowledged request " + requestId + " of version " + version
-                            + ", which is not committed");
-        }
-        if (known != null && known.version() > version) {
-            throw verdict.broken(
-                    ACKNOWLEDGED,
-                    manager + " said version " + version + " holds request " + requestId + ", but it is "
-                            + known.version());
-        }
+    void acknowledged(String manager, long version, long localVersion) {
         if (localVersion < version) {
             throw verdict.broken(
                     ORDER, manager + " acknowledged version " + version + " while it is at " + localVersion);
         }
         versionSeen = Math.max(versionSeen, version);
-    }
-
-    /** Returns whether a request is part of the history. */
-    boolean isCarriedOut(String requestId) {
-        return answered.containsKey(requestId);
-    }
-
-    /** A caller was told that its command is refused. */
-    void refused(String manager, String requestId) {
-        Answered known = answered.get(requestId);
-        if (known != null) {
-            throw verdict.broken(
-                    ACKNOWLEDGED,
-                    manager + " refused request " + requestId + ", which was carried out in version "
-                            + known.version());
-        }
     }
 
     /** A read ended. */
@@ -369,6 +367,12 @@ final class Invariants {
         }
         if (after == null) {
             removedTasks.add(event.id());
+            if (before.getServiceId().isEmpty()) {
+                // A container that was detached gives up its address at once.
+                outOfSight.add(event.id());
+            } else if (running.containsKey(event.id()) && !outOfSight.contains(event.id()) && state.nodes().get(before.getNodeId()) != null) {
+                throw verdict.broken(BACKWARD, "task " + event.id() + " is removed while its container runs");
+            }
             return;
         }
         int reached = before.getStatus().getStateValue();
@@ -394,7 +398,7 @@ final class Invariants {
             }
         }
         boolean decided = after.getStatus().getState() == TaskState.ORPHANED
-                || after.getStatus().getMessage().equals(ENFORCED);
+                || after.getStatus().getMessage().equals(Tasks.ENFORCED);
         if (decided && after.getStatus().getStateValue() != before.getStatus().getStateValue()) {
             // The leader gave it up, as Docker does, and replaces it without waiting for its node.
             outOfSight.add(after.getId());
@@ -784,18 +788,18 @@ final class Invariants {
         return id.length() > 8 ? id.substring(id.length() - 6) : id;
     }
 
-    private static String describe(Task task) {
+    static String describe(Task task) {
         return "task " + shortened(task.getId()) + " of "
                 + task.getServiceAnnotations().getName() + "." + task.getSlot()
                 + (task.getNodeId().isEmpty() ? "" : " on " + task.getNodeId()) + " "
-                + task.getStatus().getState() + " wanted " + task.getDesiredState();
+                + task.getStatus().getState() + " wanted " + task.getDesiredState() + " v" + task.getSpecVersion().getIndex();
     }
 
     private static String describe(Commit commit) {
         StringBuilder text = new StringBuilder();
         int shown = 0;
         for (Event<?> event : commit.events()) {
-            if (shown++ == 12) {
+            if (shown++ == 40) {
                 return text + "… (" + commit.events().size() + " changes)";
             }
             text.append(shown == 1 ? "" : "; ");
@@ -804,7 +808,7 @@ final class Invariants {
                 case Task task -> describe(task);
                 case Service service ->
                     "service " + service.getSpec().getAnnotations().getName() + " "
-                            + service.getUpdateStatus().getState();
+                            + service.getUpdateStatus().getState() + " v" + service.getSpecVersion().getIndex();
                 case Node node ->
                     "node " + node.getId() + " " + node.getStatus().getState() + " "
                             + node.getSpec().getAvailability() + " " + node.getRole()

@@ -1,5 +1,6 @@
 package io.skep.simulation;
 
+import io.skep.wire.Task;
 import io.skep.control.ControlLoop;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -105,16 +106,6 @@ final class Leaks {
         for (ControlLoop loop : loops) {
             Instant now = part.process.instant();
             ControlLoop fresh = new ControlLoop(state, now, new SimulatedIds(new Random(1)), part.consensus::members);
-            Transaction transaction = new Transaction(state, now);
-            fresh.step(transaction, now, List.of());
-            if (!transaction.isEmpty()) {
-                Event<?> first = transaction.events().getFirst();
-                throw world.verdict()
-                        .broken(
-                                MEMORY,
-                                "a new leader would change " + first.kind() + " " + first.id() + ", and " + manager
-                                        + " does not: " + difference(first));
-            }
             Map<String, List<String>> expected = memory(fresh);
             Map<String, List<String>> found = memory(loop);
             for (String name : new TreeSet<>(FOLLOWS_FROM_STATE)) {
@@ -127,13 +118,34 @@ final class Leaks {
                                     manager + " has " + has + " in " + name + ", and a new leader would have " + other);
                 }
             }
+            // Twice, as history is trimmed after a delay.
+            requireIdle(manager, fresh, state, now);
+            requireIdle(manager, fresh, state, now.plusSeconds(1));
+        }
+    }
+
+    private void requireIdle(String manager, ControlLoop fresh, ClusterState state, Instant now) {
+        Transaction transaction = new Transaction(state, now);
+        // An update that is stuck has slots in progress that the state does not tell; a new leader may pick others.
+        if (state.services().values().stream().anyMatch(Tasks::isUpdating)) {
+            return;
+        }
+        fresh.step(transaction, now, List.of());
+        if (!transaction.isEmpty()) {
+            Event<?> first = transaction.events().getFirst();
+            throw world.verdict()
+                    .broken(
+                            "a new leader finds nothing to do",
+                            "a new leader would change " + first.kind() + " " + first.id() + ", and " + manager
+                                    + " does not: " + difference(first));
         }
     }
 
     /** Returns the lines of an object's text that a change removes and adds. */
     private static String difference(Event<?> event) {
         if (event.before() == null || event.after() == null) {
-            return event.before() == null ? "it would create it" : "it would remove it";
+            return (event.before() == null ? "it would create " : "it would remove ")
+                    + (event.object() instanceof Task task ? Invariants.describe(task) : "it");
         }
         List<String> before =
                 String.valueOf(event.before()).lines().map(String::strip).toList();

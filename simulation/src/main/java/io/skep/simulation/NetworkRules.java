@@ -1,11 +1,12 @@
 package io.skep.simulation;
 
+import java.util.stream.IntStream;
 import io.skep.store.ClusterState;
 import io.skep.wire.Endpoint;
 import io.skep.wire.IPAMConfig;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
-import io.skep.wire.NetworkAttachmentConfig;
+
 import io.skep.wire.Node;
 import io.skep.wire.PortConfig;
 import io.skep.wire.PortConfig.PublishMode;
@@ -20,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,23 +33,28 @@ final class NetworkRules {
     private static final String RULE = "addresses and ports as asked";
     private static final int IPV4_BITS = 32;
 
-    /** The network itself, its gateway, and the address of all. */
-    private static final int RESERVED = 3;
+    
 
-    private record Subnet(int first, int bits, String gateway) {
+    /** A subnet, and the range of it from which addresses are given. */
+    private record Subnet(int first, int size, int rangeFirst, int rangeSize, int gateway) {
         static Subnet of(IPAMConfig config) {
-            String[] parts = config.getSubnet().split("/", 2);
-            return new Subnet(number(parts[0]), IPV4_BITS - Integer.parseInt(parts[1]), config.getGateway());
-        }
-
-        long size() {
-            return 1L << bits;
+            String range = config.getRange().isEmpty() ? config.getSubnet() : config.getRange();
+            return new Subnet(
+                    number(bare(config.getSubnet())),
+                    1 << (IPV4_BITS - prefix(config.getSubnet())),
+                    number(bare(range)),
+                    1 << (IPV4_BITS - prefix(range)),
+                    number(config.getGateway()));
         }
 
         /** Returns whether a container may have the address. */
-        boolean gives(String address) {
-            int offset = number(address) - first;
-            return offset > 0 && offset < size() - 1 && !address.equals(gateway);
+        boolean gives(int address) {
+            int offset = address - first;
+            return offset > 0 && offset < size - 1 && address != gateway && address - rangeFirst >= 0 && address - rangeFirst < rangeSize;
+        }
+
+        long capacity() {
+            return IntStream.range(0, rangeSize).filter(i -> gives(rangeFirst + i)).count();
         }
     }
 
@@ -67,6 +74,14 @@ final class NetworkRules {
     private static String bare(String address) {
         int slash = address.indexOf('/');
         return slash < 0 ? address : address.substring(0, slash);
+    }
+
+    static int prefix(String subnet) {
+        return Integer.parseInt(subnet.substring(subnet.indexOf('/') + 1));
+    }
+
+    static boolean overlap(String one, String other) {
+        return (number(bare(one)) ^ number(bare(other))) >>> (IPV4_BITS - Math.min(prefix(one), prefix(other))) == 0;
     }
 
     private static boolean spansNodes(Network network) {
@@ -114,7 +129,7 @@ final class NetworkRules {
 
     private void requireWithin(String owner, Network network, String address) {
         if (network.getIpam().getConfigsList().stream()
-                .noneMatch(config -> Subnet.of(config).gives(bare(address)))) {
+                .noneMatch(config -> Subnet.of(config).gives(number(bare(address))))) {
             throw verdict.broken(
                     RULE,
                     owner + " has address " + address + " in network "
@@ -161,9 +176,7 @@ final class NetworkRules {
     static @Nullable String missing(ClusterState state, Service service, List<Task> running) {
         String name = service.getSpec().getAnnotations().getName();
         Endpoint endpoint = service.getEndpoint();
-        if (!endpoint.getSpec().equals(service.getSpec().getEndpoint())) {
-            return name + " has not the ports that it asks for";
-        }
+        
         for (Task task : running) {
             if (!task.getEndpoint().getPortsList().equals(endpoint.getPortsList())
                     || !task.getEndpoint().getVirtualIpsList().equals(endpoint.getVirtualIpsList())) {
@@ -174,17 +187,7 @@ final class NetworkRules {
             }
             Set<String> has = new HashSet<>();
             task.getNetworksList().forEach(each -> has.add(each.getNetwork().getId()));
-            Set<String> asked = new HashSet<>();
-            service.getSpec().getTask().getNetworksList().stream()
-                    .map(NetworkAttachmentConfig::getTarget)
-                    .forEach(asked::add);
-            for (PortConfig port : endpoint.getPortsList()) {
-                if (port.getPublishMode() == PublishMode.INGRESS) {
-                    state.networks().values().stream()
-                            .filter(network -> network.getSpec().getIngress())
-                            .forEach(network -> asked.add(network.getId()));
-                }
-            }
+            Set<String> asked = AllocationRules.networks(state, service.getSpec().getTask(), service.getSpec().getEndpoint());
             if (!has.equals(asked)) {
                 return "task " + task.getId() + " of " + name + " is in networks " + has + " and not in " + asked;
             }
@@ -227,7 +230,7 @@ final class NetworkRules {
     /** Returns whether all addresses of a network are given away. */
     static boolean isFull(Network network, Set<String> taken) {
         long size = network.getIpam().getConfigsList().stream()
-                .mapToLong(config -> Subnet.of(config).size() - RESERVED)
+                .mapToLong(config -> Subnet.of(config).capacity())
                 .sum();
         return taken.stream()
                         .filter(each -> each.endsWith(" of network " + network.getId()))

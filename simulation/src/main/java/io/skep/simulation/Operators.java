@@ -1,5 +1,14 @@
 package io.skep.simulation;
 
+import io.skep.wire.AttachNetwork;
+import io.skep.wire.AttachNetworkRequest;
+import io.skep.wire.DetachNetwork;
+import io.skep.wire.DetachNetworkRequest;
+import io.skep.wire.NetworkAttachmentConfig;
+import io.skep.wire.Task;
+import io.skep.wire.AccessRule;
+import io.skep.wire.UpdateAccess;
+import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import io.skep.control.CommandException;
 import io.skep.control.Permissions;
@@ -7,6 +16,10 @@ import io.skep.control.access.Rights;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Cluster;
+import io.skep.wire.AttachNetwork;
+import io.skep.wire.AttachNetworkRequest;
+import io.skep.wire.DetachNetwork;
+import io.skep.wire.DetachNetworkRequest;
 import io.skep.wire.Command;
 import io.skep.wire.Config;
 import io.skep.wire.ConfigSpec;
@@ -49,6 +62,8 @@ final class Operators {
     private static final int DATA_MAX = 4;
     private static final int REPLICAS_MAX = 8;
     private static final int NODES_MIN = 2;
+    private static final int ATTACHMENTS_MAX = 6;
+    private static final int FLOOD_REQUESTS = RequestRules.REMEMBERED + 100;
     private static final int AT_ONCE = 4;
     private static final int AT_ONCE_NANOS = 40_000_000;
 
@@ -65,7 +80,9 @@ final class Operators {
 
     private final World world;
     private final Set<String> asked = new HashSet<>();
-    private final Wishes wishes = new Wishes();
+    private final Wishes wishes;
+    private final Variations variations;
+    private final List<Command> sent = new ArrayList<>();
     private final Set<String> askedAtOnce = new HashSet<>();
     /** Whether people have certificates that rules name. */
     private boolean haveNames;
@@ -75,8 +92,10 @@ final class Operators {
     private int unanswered;
     private int reads;
 
-    Operators(World world) {
+    Operators(World world, Mix mix) {
         this.world = world;
+ this.wishes = new Wishes(mix.images);
+ this.variations = new Variations(mix);
     }
 
     int acknowledged() {
@@ -118,6 +137,17 @@ final class Operators {
             read(manager);
             return;
         }
+        if (deed.kind() == Deed.Kind.REPEAT_REQUEST) {
+            Command earlier = Wishes.pick(sent, random);
+            if (earlier != null) {
+                askAs(manager, earlier, earlier.getKindCase() + " again");
+            }
+            return;
+        }
+        if (deed.kind() == Deed.Kind.FLOOD) {
+            flood();
+            return;
+        }
         if (deed.kind() == Deed.Kind.CHANGE_RULES) {
             askBeside(deed);
         }
@@ -125,22 +155,42 @@ final class Operators {
         if (command == null) {
             return;
         }
+        variations.vary(command, manager.store.state(), random);
         // By a chance of its own, so that a run without people is what it was.
         Random people = new Random(~deed.seed());
         if (haveNames && deed.kind() != Deed.Kind.CHANGE_RULES && people.nextInt(4) > 0) {
             Callers.sign(command, people);
         }
-        Command sent = command.setRequestId("r" + deed.atNanos() + "-" + (deed.seed() & 0xFFFF))
+        Command request = command.setRequestId("r" + deed.atNanos() + "-" + (deed.seed() & 0xFFFF))
                 .build();
-        askAs(manager, sent, deed.kind().name());
+        sent.add(request);
+        askAs(manager, request, deed.kind().name());
         if (random.nextInt(4) == 0) {
             // Whoever got no answer asks again, and somebody else.
             world.time().afterNanos(random.nextInt(4) * 700_000_000L, () -> {
                 Board.@Nullable ManagerPart other = Wishes.pick(world.managersThatRun(), random);
                 if (other != null) {
-                    askAs(other, sent, deed.kind().name() + " again");
+                    askAs(other, request, deed.kind().name() + " again");
                 }
             });
+        }
+    }
+
+    /** Makes more requests than the cluster remembers; they change nothing. */
+    private void flood() {
+        for (Board.ManagerPart manager : world.managersThatRun()) {
+            if (manager.consensus == world.quorum().leader()) {
+                world.trace().say("asks", manager.name(), () -> FLOOD_REQUESTS + " requests");
+                Command.Builder command = Command.newBuilder()
+                        .setUpdateAccess(UpdateAccess.newBuilder().setGrant(AccessRule.newBuilder()
+                                .setSubject("nobody")
+                                .setRole(AccessRule.Role.VIEWER)));
+                manager.process.run(() -> {
+                    for (int i = 0; i < FLOOD_REQUESTS; i++) {
+                        var _ = manager.plane.execute(command.setRequestId("flood" + i).build());
+                    }
+                });
+            }
         }
     }
 
@@ -165,6 +215,7 @@ final class Operators {
             return;
         }
         world.invariants().callers().asks(command);
+        world.invariants().requests().asks(command);
         execute(manager, command, what);
     }
 
@@ -176,7 +227,7 @@ final class Operators {
     void execute(Board.ManagerPart manager, Command command, String what, Runnable then) {
         world.trace().say("asks", manager.name(), () -> what + " " + command.getRequestId());
         boolean first = asked.add(command.getRequestId());
-        boolean doneBefore = world.invariants().isCarriedOut(command.getRequestId());
+        boolean doneBefore = world.invariants().requests().isCarriedOut(command.getRequestId());
         if (!first && !doneBefore) {
             askedAtOnce.add(command.getRequestId());
         }
@@ -190,13 +241,8 @@ final class Operators {
                                         "done",
                                         manager.name(),
                                         () -> command.getRequestId() + " in version " + executed.version());
-                        world.invariants()
-                                .acknowledged(
-                                        manager.name(),
-                                        command.getRequestId(),
-                                        isRemembered(command),
-                                        executed.version(),
-                                        manager.store.state().version());
+                        world.invariants().requests().acknowledged(manager.name(), command.getRequestId(), executed);
+ world.invariants().acknowledged(manager.name(), executed.version(), manager.store.state().version());
                         then.run();
                     } else {
                         failed(
@@ -210,13 +256,6 @@ final class Operators {
                 }
             });
         });
-    }
-
-    private static boolean isRemembered(Command command) {
-        return switch (command.getKindCase()) {
-            case REGISTER_NODE, REPORT_SESSIONS, REPORT_TASK_STATUS, COMPLETE_CERTIFICATE, CHANGE_MANAGER -> false;
-            default -> true;
-        };
     }
 
     /**
@@ -242,7 +281,7 @@ final class Operators {
         } else {
             refused++;
             if (counts) {
-                world.invariants().refused(manager.name(), requestId);
+                world.invariants().requests().refused(manager.name(), requestId);
             }
         }
     }
@@ -301,7 +340,7 @@ final class Operators {
                                 spec -> spec.getTaskBuilder()
                                         .setForceUpdate(spec.getTask().getForceUpdate() + 1));
             }
-            case UPDATE_SERVICE -> service == null ? null : update(service, spec -> Wishes.change(spec, state, random));
+            case UPDATE_SERVICE -> service == null ? null : update(service, spec -> wishes.change(spec, state, random));
             case SCALE_SERVICE ->
                 service == null || !service.getSpec().hasReplicated()
                         ? null
@@ -391,6 +430,25 @@ final class Operators {
                         : command.setRemoveConfig(
                                 RemoveConfigRequest.newBuilder().setConfigId(config.getId()));
             }
+            case CHANGE_POLICIES -> service == null ? null : update(service, spec -> variations.change(spec, random));
+            case ATTACH -> {
+                Network network = Wishes.pick(Wishes.userNetworks(state), random);
+                yield network == null || node == null || attachments(state).size() >= ATTACHMENTS_MAX
+                        ? null
+                        : command.setAttachNetwork(AttachNetwork.newBuilder()
+                                .setNodeId(node.getId())
+                                .setRequest(AttachNetworkRequest.newBuilder()
+                                        .setContainerId("container")
+                                        .setConfig(NetworkAttachmentConfig.newBuilder().setTarget(network.getId()))));
+            }
+            case DETACH -> {
+                Task task = Wishes.pick(attachments(state), random);
+                yield task == null
+                        ? null
+                        : command.setDetachNetwork(DetachNetwork.newBuilder()
+                                .setNodeId(task.getNodeId())
+                                .setRequest(DetachNetworkRequest.newBuilder().setAttachmentId(task.getId())));
+            }
             case CHANGE_RULES -> command.setUpdateAccess(Callers.change(Rights.access(state), random));
             case CHANGE_CLUSTER -> {
                 Cluster cluster = state.cluster();
@@ -406,6 +464,10 @@ final class Operators {
             }
             default -> throw new IllegalArgumentException(kind + " is nothing that operators do");
         };
+    }
+
+    private static List<Task> attachments(ClusterState state) {
+        return Wishes.sorted(state, Kind.TASK).stream().filter(task -> task.getSpec().hasAttachment()).toList();
     }
 
     static boolean isJob(Service service) {

@@ -14,6 +14,7 @@ import java.util.Random;
  * @param snapshotEntries after how many entries a manager replaces its log by a snapshot
  * @param serialised whether messages are written and read on their way
  * @param faultsEndNanos when nothing bad is done any more
+ * @param varied whether the seed also decides the {@link Mix}
  * @param deeds what is done, in order
  */
 record Plan(
@@ -24,6 +25,7 @@ record Plan(
         int snapshotEntries,
         boolean serialised,
         long faultsEndNanos,
+        boolean varied,
         List<Deed> deeds) {
     /** When the cluster is complete and the first deed may be done. */
     static final long BEGIN_NANOS = 6_000_000_000L;
@@ -31,6 +33,11 @@ record Plan(
     private static final int GOSSIP_ONE_IN = 4;
     private static final int CALLERS_ONE_IN = 4;
     private static final int CALLERS_AT = 2;
+    private static final long OPENING_STEP_NANOS = 50_000_000;
+
+    /** How soon one deed of a burst follows another: within a commit, within the start of a task, within a delay. */
+    private static final long[] BURST_NANOS = {3_000_000, 300_000_000, 2_000_000_000};
+
     private static final int[] MANAGERS = {1, 3, 3, 3, 3, 5};
 
     Plan {
@@ -46,18 +53,27 @@ record Plan(
         boolean serialised = random.nextInt(8) == 0;
         long length = (20 + random.nextInt(60)) * 1_000_000_000L;
         int count = 20 + random.nextInt(80);
-        // Some runs are all operators, some are all bad luck.
-        int faultWeight = random.nextInt(4);
+        Mix mix = new Mix(seed);
         List<Deed> deeds = new ArrayList<>();
+        long at = BEGIN_NANOS;
+        for (Deed.Kind kind : mix.opening()) {
+            deeds.add(new Deed(at, kind, random.nextLong()));
+            at += OPENING_STEP_NANOS;
+        }
         for (int i = 0; i < count; i++) {
-            long at = BEGIN_NANOS + (long) (random.nextDouble() * length);
-            deeds.add(new Deed(at, kind(random, faultWeight), random.nextLong()));
+            at = mix.has(Mix.Feature.BURSTS, random)
+                    ? Math.min(at + random.nextLong(BURST_NANOS[random.nextInt(BURST_NANOS.length)]), BEGIN_NANOS + length)
+                    : BEGIN_NANOS + random.nextLong(length);
+            deeds.add(new Deed(at, mix.nextKind(random), random.nextLong()));
+        }
+        if (mix.flood) {
+            deeds.add(new Deed(BEGIN_NANOS + random.nextLong(length), Deed.Kind.FLOOD, random.nextLong()));
         }
         if (Math.floorMod(seed, CALLERS_ONE_IN) == CALLERS_AT) {
             addRules(deeds, seed, length);
         }
         deeds.sort((a, b) -> Long.compare(a.atNanos(), b.atNanos()));
-        return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, deeds);
+        return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, true, deeds);
     }
 
     /** In some runs people have roles, and these change. All else is as it would be without, by a chance of its own. */
@@ -70,23 +86,8 @@ record Plan(
         }
     }
 
-    private static Deed.Kind kind(Random random, int faultWeight) {
-        int sum = 0;
-        for (Deed.Kind kind : Deed.Kind.values()) {
-            sum += weight(kind, faultWeight);
-        }
-        int point = random.nextInt(sum);
-        for (Deed.Kind kind : Deed.Kind.values()) {
-            point -= weight(kind, faultWeight);
-            if (point < 0) {
-                return kind;
-            }
-        }
-        throw new IllegalStateException("weights do not add up");
-    }
-
-    private static int weight(Deed.Kind kind, int faultWeight) {
-        return kind.isFault() ? kind.weight() * faultWeight : 2 * kind.weight();
+    Mix mix() {
+        return varied ? new Mix(seed) : Mix.UNIFORM;
     }
 
     /** Returns whether nodes tell each other of networks: not in every run, as it takes time. */
@@ -97,8 +98,7 @@ record Plan(
     /** Returns the plan as text, which {@link #parse} reads. */
     String text() {
         StringBuilder text = new StringBuilder();
-        text.append("%d %d %d %d %d %b %d%n"
-                .formatted(seed, managers, workers, heartbeatSeconds, snapshotEntries, serialised, faultsEndNanos));
+        text.append("%d %d %d %d %d %b %d%s%n".formatted(seed, managers, workers, heartbeatSeconds, snapshotEntries, serialised, faultsEndNanos, varied ? " varied" : ""));
         for (Deed deed : deeds) {
             text.append("%d %s %d%n".formatted(deed.atNanos(), deed.kind(), deed.seed()));
         }
@@ -121,10 +121,11 @@ record Plan(
                 Integer.parseInt(first[4]),
                 Boolean.parseBoolean(first[5]),
                 Long.parseLong(first[6]),
+ first.length > 7 && first[7].equals("varied"),
                 deeds);
     }
 
     Plan with(List<Deed> others) {
-        return new Plan(seed, managers, workers, heartbeatSeconds, snapshotEntries, serialised, faultsEndNanos, others);
+        return new Plan(seed, managers, workers, heartbeatSeconds, snapshotEntries, serialised, faultsEndNanos, varied, others);
     }
 }

@@ -26,7 +26,7 @@ import javax.tools.ToolProvider;
  */
 final class Planting {
     /** What one core runs in less than a minute. */
-    private static final int SEEDS_MAX = 60;
+    private static final int SEEDS_MAX = 150;
 
     private static final String STARTS = "BROKEN: ";
 
@@ -82,17 +82,23 @@ final class Planting {
         }
     }
 
+    /** Prepares a JVM in which the classes of a folder replace the real ones. */
+    ProcessBuilder java(Path folder, Class<?> main, List<String> arguments) {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(options.subList(0, options.size() - 1));
+        command.add(folder + ":" + classPath());
+        command.add(main.getName());
+        command.addAll(arguments);
+        return new ProcessBuilder(command);
+    }
+
     /** Runs seeds with a bug until one breaks a rule; returns what the simulation says of it, or "" when none does. */
     String find(PlantedBug bug) throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory("skep-planted");
         try {
             compile(List.of(bug), folder);
-            List<String> command = new ArrayList<>();
-            command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-            command.addAll(options.subList(0, options.size() - 1));
-            command.add(folder + ":" + classPath());
-            command.addAll(List.of(Simulate.class.getName(), "--seeds", String.valueOf(SEEDS_MAX), "--stop"));
-            Process process = new ProcessBuilder(command)
+            Process process = java(folder, Simulate.class, List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             return process.inputReader(StandardCharsets.UTF_8)
@@ -101,10 +107,14 @@ final class Planting {
                     .findFirst()
                     .orElse("");
         } finally {
-            try (Stream<Path> files = Files.walk(folder)) {
-                for (Path file : files.sorted((a, b) -> b.compareTo(a)).toList()) {
-                    Files.delete(file);
-                }
+            delete(folder);
+        }
+    }
+
+    static void delete(Path folder) throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
+            for (Path file : files.sorted((a, b) -> b.compareTo(a)).toList()) {
+                Files.delete(file);
             }
         }
     }

@@ -161,6 +161,11 @@ final class Quorum {
         }
     }
 
+    /** Returns the term in which a committed entry was proposed. */
+    long termOf(long index) {
+        return history.get((int) index - 1).term();
+    }
+
     long committedLast() {
         return history.size();
     }

@@ -40,7 +40,7 @@ final class Reasons {
                             + task.getStatus().getErr();
         }
         for (Node node : state.nodes().values()) {
-            if ((task.getNodeId().isEmpty() || task.getNodeId().equals(node.getId())) && takes(node, task)) {
+            if ((task.getNodeId().isEmpty() || task.getNodeId().equals(node.getId())) && takes(state, node, task)) {
                 return "task " + task.getId() + " waits, and " + node.getId() + " could take it";
             }
         }
@@ -59,13 +59,11 @@ final class Reasons {
             }
         }
         boolean networkIsGone = asked.stream().anyMatch(id -> state.networks().get(id) == null);
-        boolean portIsTaken = service.getSpec().getEndpoint().getPortsList().stream()
-                .anyMatch(port -> taken.contains("port " + port.getPublishedPort() + "/" + port.getProtocol())
-                        && !service.getEndpoint().getPortsList().contains(port));
-        return networkIsGone || portIsTaken;
+        return networkIsGone || AllocationRules.mayWait(state, service, taken);
     }
 
-    private boolean takes(Node node, Task task) {
+    /** Returns whether a node has all that a task asks for. */
+    static boolean takes(ClusterState state, Node node, Task task) {
         if (node.getStatus().getState() != NodeStatus.State.READY
                 || node.getSpec().getAvailability() != Availability.ACTIVE
                 || !Goal.fits(node, task.getSpec().getPlacement())) {

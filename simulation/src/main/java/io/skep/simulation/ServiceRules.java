@@ -1,5 +1,9 @@
 package io.skep.simulation;
 
+import java.time.Duration;
+import java.util.ArrayList;
+import java.time.Instant;
+import java.util.List;
 import io.skep.control.TaskFreshness;
 import io.skep.store.Commit;
 import io.skep.store.Event;
@@ -35,7 +39,9 @@ final class ServiceRules {
 
     /** What tasks of a part did. */
     private static final class Past {
-        int endedByThemselves;
+        /** When tasks ended by themselves. */
+        final List<Instant> ends = new ArrayList<>();
+
         boolean completed;
         boolean tried;
     }
@@ -92,7 +98,7 @@ final class ServiceRules {
         Past past = past(service, after);
         if (after.getDesiredState() == TaskState.REMOVE) {
             // The service was made smaller, and may be made larger again.
-            past.endedByThemselves = 0;
+            past.ends.clear();
             past.completed = false;
             return;
         }
@@ -111,7 +117,7 @@ final class ServiceRules {
                 && before != null
                 && before.getStatus().getStateValue() <= TaskState.RUNNING_VALUE
                 && before.getDesiredStateValue() <= TaskState.COMPLETE_VALUE) {
-            past.endedByThemselves++;
+            past.ends.add(Tasks.instant(after.getMeta().getUpdatedAt()));
             past.completed |= after.getStatus().getState() == TaskState.COMPLETE;
         }
     }
@@ -136,15 +142,19 @@ final class ServiceRules {
         Past past = past(service, made);
         RestartPolicy policy = made.getSpec().getRestart();
         RestartCondition condition = made.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
+        Duration window = Tasks.duration(policy.getWindow());
+        long ended = past.ends.stream()
+                .filter(end -> window.isZero() || end.isAfter(past.ends.getLast().minus(window)))
+                .count();
         boolean over = (past.completed && (condition != RestartCondition.ANY || Operators.isJob(service)))
-                || (past.endedByThemselves > 0 && condition == RestartCondition.NONE)
-                || (policy.getMaxAttempts() > 0 && past.endedByThemselves > policy.getMaxAttempts());
+                || (ended > 0 && condition == RestartCondition.NONE)
+                || (policy.getMaxAttempts() > 0 && ended > policy.getMaxAttempts());
         if (over) {
             throw verdict.broken(
                     RESTARTS,
                     "slot " + made.getSlot() + " of "
                             + service.getSpec().getAnnotations().getName() + " is begun again by task " + id
-                            + ", after " + past.endedByThemselves + " tasks ended"
+                            + ", after " + ended + " tasks ended"
                             + (past.completed ? " and it was done" : "") + "; it is to be restarted: " + condition
                             + ", at most " + policy.getMaxAttempts() + " times");
         }

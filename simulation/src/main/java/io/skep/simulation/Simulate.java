@@ -1,5 +1,6 @@
 package io.skep.simulation;
 
+import java.util.regex.Pattern;
 import io.skep.simulation.World.Result;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /** The command {@code bin/simulate}. */
 public final class Simulate {
@@ -19,7 +21,11 @@ public final class Simulate {
                    simulate --seed S --shrink       cut a failing run down, and show what is left of it
                    simulate --plan FILE [--trace]   run what is left of one, as --shrink printed it
                    simulate --planted               plant bugs, and tell how soon each is found
+                   simulate --mutants N [--start S] [--seeds M] [--tries T] [--only REGEX]
+                                                    try a sample of N generated mutants, each with T of M seeds
             """;
+    private static final int MUTANT_SEEDS = 200;
+    private static final int MUTANT_TRIES = 10;
     private static final long PROGRESS_NANOS = 2_000_000_000L;
 
     private final PrintStream out;
@@ -39,6 +45,9 @@ public final class Simulate {
         long start = 1;
         long seed = -1;
         double minutes = 0;
+        int mutants = 0;
+        int tries = MUTANT_TRIES;
+        String only = "";
         boolean planted = false;
         boolean trace = false;
         boolean shrink = false;
@@ -52,6 +61,9 @@ public final class Simulate {
                     case "--minutes" -> minutes = Double.parseDouble(left.remove());
                     case "--seed" -> seed = Long.parseLong(left.remove());
                     case "--plan" -> plan = Path.of(left.remove());
+                    case "--mutants" -> mutants = Integer.parseInt(left.remove());
+                    case "--tries" -> tries = Integer.parseInt(left.remove());
+                    case "--only" -> only = Pattern.compile(left.remove()).pattern();
                     case "--planted" -> planted = true;
                     case "--trace" -> trace = true;
                     case "--stop" -> stop = true;
@@ -68,6 +80,9 @@ public final class Simulate {
         }
         if (planted) {
             return planted();
+        }
+        if (mutants > 0) {
+            return mutants(new MutationTesting.Settings(mutants, start, seeds < 0 ? MUTANT_SEEDS : (int) seeds, tries, only));
         }
         if (plan != null) {
             try {
@@ -104,11 +119,22 @@ public final class Simulate {
         return result.violation() == null ? 0 : 1;
     }
 
+    private static Planting planting() {
+        return new Planting(Path.of(System.getProperty("skep.home", ".")), System.getProperty("java.class.path"));
+    }
+
+    private int mutants(MutationTesting.Settings settings) {
+        try {
+            return MutationTesting.run(planting(), settings, out::println);
+        } catch (IOException | InterruptedException e) {
+            out.println("the mutants cannot be tried: " + e);
+            return 2;
+        }
+    }
+
     private int planted() {
         try {
-            Planting planting =
-                    new Planting(Path.of(System.getProperty("skep.home", ".")), System.getProperty("java.class.path"));
-            return planting.all(out) == 0 ? 0 : 1;
+            return planting().all(out) == 0 ? 0 : 1;
         } catch (IOException | InterruptedException e) {
             out.println("the bugs cannot be planted: " + e);
             return 2;

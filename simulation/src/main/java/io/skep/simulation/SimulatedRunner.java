@@ -2,7 +2,7 @@ package io.skep.simulation;
 
 import com.google.protobuf.Timestamp;
 import io.skep.agent.StatusReporter;
-import io.skep.agent.TaskRunner;
+
 import io.skep.wire.Config;
 import io.skep.wire.ConfigReference;
 import io.skep.wire.Secret;
@@ -22,10 +22,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The containers of one simulated node: they start, run, fail, hang, are slow and stop, as the name of their image says
+ * The tasks of a foreign agent that keeps nothing across restarts: containers start, run, fail, hang, are slow and stop, as the name of their image says
  * and the seed decides. All end with the program that runs them.
  */
-final class SimulatedRunner implements TaskRunner {
+final class SimulatedRunner implements NodeTasks {
     /** Hears of what truly runs on the node. */
     interface Witness {
         void assigned(Task task);
@@ -290,7 +290,8 @@ final class SimulatedRunner implements TaskRunner {
     }
 
     /** The program ended, and all containers with it. */
-    void crash() {
+    @Override
+    public void crash() {
         for (Container each : containers.values()) {
             if (each.isRunning()) {
                 witness.ends(each.task.getId());
@@ -299,22 +300,15 @@ final class SimulatedRunner implements TaskRunner {
         containers.clear();
     }
 
-    Collection<String> secrets() {
-        return secrets;
+    @Override
+    public Collection<String> dependencies() {
+        Set<String> all = new HashSet<>(secrets);
+        all.addAll(configs);
+        return all;
     }
 
-    Collection<String> configs() {
-        return configs;
-    }
-
-    Collection<String> tasks() {
+    @Override
+    public Collection<String> tasks() {
         return containers.keySet();
-    }
-
-    /** Returns the state of a task here, or null when it is not known here. */
-    @Nullable
-    TaskState state(String taskId) {
-        Container known = containers.get(taskId);
-        return known == null ? null : known.state;
     }
 }

@@ -37,7 +37,12 @@ final class Wishes {
     private static final int REPLICAS_MAX = 8;
     private static final long GIBIBYTE = 1L << 30;
 
+    private final List<String> images;
     private int names;
+
+    Wishes(List<String> images) {
+        this.images = images;
+    }
 
     static <T extends com.google.protobuf.Message> List<T> sorted(ClusterState state, Kind<T> kind) {
         return state.table(kind).values().stream()
@@ -66,15 +71,15 @@ final class Wishes {
         return CreateNetworkRequest.newBuilder().setSpec(spec);
     }
 
-    private static String image(Random random) {
-        return pickOne(SimulatedRunner.IMAGES, random) + ":" + random.nextInt(3);
+    private String image(Random random) {
+        return pickOne(images, random) + ":" + random.nextInt(3);
     }
 
-    private static Duration.Builder seconds(int seconds) {
+    static Duration.Builder seconds(int seconds) {
         return Duration.newBuilder().setSeconds(seconds);
     }
 
-    static void change(ServiceSpec.Builder spec, ClusterState state, Random random) {
+    void change(ServiceSpec.Builder spec, ClusterState state, Random random) {
         TaskSpec.Builder task = spec.getTaskBuilder();
         switch (random.nextInt(6)) {
             case 0, 1, 2 -> task.getContainerBuilder().setImage(image(random));
@@ -260,7 +265,7 @@ final class Wishes {
         }
     }
 
-    private static void attach(TaskSpec.Builder task, ClusterState state, Random random) {
+    static void attach(TaskSpec.Builder task, ClusterState state, Random random) {
         task.clearNetworks();
         List<Network> networks = userNetworks(state);
         int count = Math.min(networks.size(), random.nextInt(3));

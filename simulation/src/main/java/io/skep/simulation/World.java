@@ -57,7 +57,8 @@ final class World {
     private final SimulatedNetwork network;
     private final Quorum quorum;
     private final Invariants invariants;
-    private final Operators operators = new Operators(this);
+    private final Mix mix;
+    private final Operators operators;
     private final Faults faults = new Faults(this);
     private final Goal goal = new Goal(this);
     private final @Nullable GossipRules gossip;
@@ -67,11 +68,13 @@ final class World {
 
     private World(Plan plan, @Nullable Consumer<String> out) {
         this.plan = plan;
+        this.mix = plan.mix();
+        this.operators = new Operators(this, mix);
         this.random = random("world");
         this.trace = new Trace(time, out);
         this.network = new SimulatedNetwork(time, random("network"));
         this.quorum = new Quorum(time, network, random("quorum"), trace, verdict);
-        this.invariants = new Invariants(verdict, trace, time);
+        this.invariants = new Invariants(verdict, trace, time, quorum::termOf);
         this.gossip = plan.gossips() ? new GossipRules(this, random("gossip")) : null;
     }
 
@@ -84,6 +87,7 @@ final class World {
         } catch (Exception e) {
             throw new IllegalStateException("the simulation of seed " + plan.seed() + " failed", e);
         } finally {
+            world.boards.forEach(Board::discard);
             SimulatedLogs.to(null);
         }
     }
@@ -94,6 +98,10 @@ final class World {
 
     Plan plan() {
         return plan;
+    }
+
+    Mix mix() {
+        return mix;
     }
 
     VirtualTime time() {
@@ -158,6 +166,7 @@ final class World {
     }
 
     private Result run() {
+        trace.say("mix", "", mix::toString);
         begin();
         for (Deed deed : plan.deeds()) {
             time.at(deed.atNanos(), () -> perform(deed));
@@ -224,6 +233,9 @@ final class World {
                 .getDispatcherBuilder()
                 .setHeartbeatPeriod(Duration.newBuilder().setSeconds(plan.heartbeatSeconds()));
         cluster.getSpecBuilder().getOrchestrationBuilder().setTaskHistoryRetentionLimit(random.nextInt(4));
+        if (mix.smallPools) {
+            cluster.addDefaultAddressPool("10.9.0.0/26").setSubnetSize(28);
+        }
         return cluster.build();
     }
 
@@ -342,7 +354,9 @@ final class World {
                 }
                 if (time.nanos() - restFrom >= REST_NANOS) {
                     checkRest();
-                    new Farewell(this).check();
+                    if (mix.farewell && verdict.first() == null) {
+ new Farewell(this).check();
+}
                     if (gossip != null) {
                         gossip.check();
                     }

@@ -32,6 +32,17 @@ class PlantedBugTest {
         }
     }
 
+    @Test
+    void aGeneratedMutantIsKilled() throws IOException, InterruptedException {
+        List<String> lines = new ArrayList<>();
+        String only = "control/ControlLoop:\\d+ without the call of answer$";
+
+        int status = MutationTesting.run(planting, new MutationTesting.Settings(5, 1, 1, 1, only), lines::add);
+
+        assertThat(lines).contains("control: 1 of 1 mutants are reached", "    1 killed by \"acknowledged is done, once\"");
+        assertThat(status).isZero();
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -1,0 +1,241 @@
+package io.skep.simulation;
+
+import java.util.ArrayList;
+import io.skep.wire.Cluster;
+import io.skep.store.ClusterState;
+import io.skep.wire.Endpoint;
+import io.skep.wire.EndpointSpec;
+import java.util.HashSet;
+import io.skep.wire.IPAMConfig;
+import java.util.List;
+import io.skep.wire.Network;
+import io.skep.wire.NetworkAttachment;
+import io.skep.wire.Node;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.skep.wire.PortConfig;
+import io.skep.wire.Service;
+import java.util.Set;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import io.skep.wire.TaskState;
+/**
+ * The rules about what the allocator gives out over time: networks share no subnet or VXLAN ID, everything that is
+ * asked for is given, nothing is taken away while it is needed, and nothing is removed that a service refers to.
+ */
+final class AllocationRules {
+    private static final String RULE = "addresses and ports as asked";
+    private static final String STABLE = "allocations are stable";
+    private static final String VXLAN_IDS = "com.docker.network.driver.overlay.vxlanid_list";
+    private static final int DYNAMIC_FIRST = 30000;
+    private static final int DYNAMIC_LAST = 32767;
+
+    private final Verdict verdict;
+
+    AllocationRules(Verdict verdict) {
+        this.verdict = verdict;
+    }
+
+    void check(Change change) {
+        ClusterState before = change.before();
+        ClusterState after = change.after();
+        if (before.networks() != after.networks()) {
+            checkNetworks(before, after);
+        }
+        if (before.nodes() != after.nodes()) {
+            for (Node node : after.nodes().values()) {
+                Node was = before.nodes().get(node.getId());
+                if (was != null) {
+                    requireKept(node.getId(), was.getAttachmentsList(), node.getAttachmentsList().stream()
+                            .filter(each -> staysInUse(change, node, each.getNetwork())).toList());
+                }
+            }
+        }
+        if (before.networks() != after.networks() || before.secrets() != after.secrets()
+                || before.configs() != after.configs() || before.services() != after.services()) {
+            after.services().values().forEach(service -> checkReferences(after, service));
+        }
+        change.forEachService((service, tasks) -> {
+            Service earlier = change.earlier(service);
+            if (!earlier.getEndpoint().equals(service.getEndpoint()) || before.services().get(service.getId()) == null) {
+                checkEndpoint(change, earlier, service);
+            }
+            tasks.forEach(task -> checkTask(after, task));
+        });
+    }
+
+    private void checkNetworks(ClusterState before, ClusterState after) {
+        Set<String> ids = new HashSet<>();
+        List<IPAMConfig> subnets = new ArrayList<>();
+        for (Network network : after.networks().values()) {
+            String name = network.getSpec().getAnnotations().getName();
+            Network was = before.networks().get(network.getId());
+            if (was != null && was.hasDriverState() && !(was.getIpam().equals(network.getIpam()) && was.getDriverState().equals(network.getDriverState()))) {
+                throw verdict.broken(STABLE, "network " + name + " has other subnets or VXLAN IDs than before");
+            }
+            List<IPAMConfig> given = network.getIpam().getConfigsList();
+            if (given.isEmpty()) {
+                continue;
+            }
+            List<String> own = List.of(network.getDriverState().getOptionsOrDefault(VXLAN_IDS, "").split(",", -1));
+            if (own.size() != given.size() || !own.stream().allMatch(id -> !id.isEmpty() && ids.add(id))) {
+                throw verdict.broken("one owner", "network " + name + " has no VXLAN ID of its own for each subnet");
+            }
+            for (IPAMConfig config : given) {
+                if (subnets.stream().anyMatch(other -> NetworkRules.overlap(other.getSubnet(), config.getSubnet()))) {
+                    throw verdict.broken("one owner", "subnet " + config.getSubnet() + " overlaps with another");
+                }
+                subnets.add(config);
+            }
+            List<String> asked = network.getSpec().getIpam().getConfigsList().stream().map(IPAMConfig::getSubnet).toList();
+            List<String> pools = Objects.requireNonNull(after.cluster()).getDefaultAddressPoolList();
+            boolean asAsked = asked.isEmpty()
+                    ? pools.isEmpty() || NetworkRules.overlap(pools.getFirst(), given.getFirst().getSubnet())
+                    : asked.equals(given.stream().map(IPAMConfig::getSubnet).toList());
+            if (!asAsked) {
+                throw verdict.broken(RULE, "network " + name + " has subnet " + given.getFirst().getSubnet());
+            }
+        }
+    }
+
+    /** A node gives up its address with its last task in a network, and may get another within the same step. */
+    private static boolean staysInUse(Change change, Node node, Network network) {
+        return network.getSpec().getIngress()
+                || change.before().tasksOfNode(node.getId()).stream()
+                        .map(task -> change.after().tasks().get(task.getId()))
+                        .anyMatch(task -> task != null
+                                && !Tasks.isTerminal(task)
+                                && task.getNetworksList().stream().anyMatch(each -> each.getNetwork().getId().equals(network.getId())));
+    }
+
+    private void requireKept(String owner, List<NetworkAttachment> before, List<NetworkAttachment> after) {
+        for (NetworkAttachment was : before) {
+            for (NetworkAttachment is : after) {
+                if (was.getNetwork().getId().equals(is.getNetwork().getId()) && !was.getAddressesList().equals(is.getAddressesList())) {
+                    throw verdict.broken(STABLE, owner + " had " + was.getAddressesList() + " and has " + is.getAddressesList());
+                }
+            }
+        }
+    }
+
+    private void checkReferences(ClusterState state, Service service) {
+        TaskSpec task = service.getSpec().getTask();
+        boolean whole = task.getNetworksList().stream().allMatch(each -> state.networks().get(each.getTarget()) != null)
+                && task.getContainer().getSecretsList().stream().allMatch(each -> state.secrets().get(each.getSecretId()) != null)
+                && task.getContainer().getConfigsList().stream().allMatch(each -> state.configs().get(each.getConfigId()) != null);
+        if (!whole) {
+            throw verdict.broken("commands do what they say", Tasks.name(service) + " uses a network, secret or config that is gone");
+        }
+    }
+
+    /** What its tasks still have a service may get back, when an update is undone. */
+    private void checkEndpoint(Change change, Service earlier, Service service) {
+        List<Endpoint> ofTasks = change.before().tasksOfService(service.getId()).stream()
+                .filter(task -> !Tasks.isTerminal(task))
+                .map(Task::getEndpoint)
+                .toList();
+        for (Endpoint.VirtualIP is : service.getEndpoint().getVirtualIpsList()) {
+            for (Endpoint.VirtualIP was : earlier.getEndpoint().getVirtualIpsList()) {
+                if (was.getNetworkId().equals(is.getNetworkId()) && !was.equals(is)) {
+                    throw verdict.broken(STABLE, Tasks.name(service) + " had " + was.getAddr() + " and has " + is.getAddr());
+                }
+            }
+        }
+        List<PortConfig> asked = service.getEndpoint().getSpec().getPortsList();
+        for (int i = 0; i < Math.min(asked.size(), service.getEndpoint().getPortsCount()); i++) {
+            PortConfig port = service.getEndpoint().getPorts(i);
+            if (asked.get(i).getPublishedPort() != 0 || port.getPublishMode() != PortConfig.PublishMode.INGRESS) {
+                continue;
+            }
+            int was = earlier.getEndpoint().getSpec().getPortsList().indexOf(asked.get(i));
+            boolean kept = was < 0
+                    || earlier.getEndpoint().getPorts(was).equals(port)
+                    || ofTasks.stream().anyMatch(endpoint -> endpoint.getPortsList().contains(port));
+            boolean inRange = (port.getPublishedPort() >= DYNAMIC_FIRST && port.getPublishedPort() <= DYNAMIC_LAST)
+                    || earlier.getEndpoint().getPortsList().contains(port)
+                    || ofTasks.stream().anyMatch(endpoint -> endpoint.getPortsList().contains(port));
+            if (!kept || !inRange) {
+                throw verdict.broken(STABLE, Tasks.name(service) + " is given port " + port.getPublishedPort());
+            }
+        }
+    }
+
+    private void checkTask(ClusterState state, Change.OfTask each) {
+        Task before = each.before();
+        Task task = each.after();
+        if (task == null || Tasks.is(task, TaskState.NEW)) {
+            return;
+        }
+        if (before != null && !Tasks.is(before, TaskState.NEW)) {
+            if (!before.getNetworksList().equals(task.getNetworksList()) || !before.getEndpoint().equals(task.getEndpoint())) {
+                throw verdict.broken(STABLE, Invariants.describe(task) + " has other addresses or ports than before");
+            }
+        } else if (!Tasks.isTerminal(task)) {
+            Set<String> has = new HashSet<>();
+            task.getNetworksList().stream()
+                    .filter(attachment -> attachment.getAddressesCount() == 1)
+                    .forEach(attachment -> has.add(attachment.getNetwork().getId()));
+            if (!has.equals(networks(state, task.getSpec(), task.getEndpoint().getSpec()))) {
+                throw verdict.broken(RULE, Invariants.describe(task) + " has an address in " + has + ", which it did not ask for");
+            }
+        }
+    }
+
+    /** Returns the networks that tasks ask for, with the ingress network if they publish ports there. */
+    static Set<String> networks(ClusterState state, TaskSpec task, EndpointSpec endpoint) {
+        Set<String> asked = new HashSet<>();
+        task.getNetworksList().forEach(each -> asked.add(each.getTarget()));
+        if (endpoint.getPortsList().stream().anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS)) {
+            state.networks().values().stream()
+                    .filter(network -> network.getSpec().getIngress())
+                    .forEach(network -> asked.add(network.getId()));
+        }
+        return asked;
+    }
+
+    /** Returns whether a service may lack its endpoint because one of its networks is full or a port is taken. */
+    static boolean mayWait(ClusterState state, Service service, Set<String> taken) {
+        return networks(state, service.getSpec().getTask(), service.getSpec().getEndpoint()).stream()
+                        .map(state.networks()::get)
+                        .anyMatch(network -> network != null && NetworkRules.isFull(network, taken))
+                || service.getSpec().getEndpoint().getPortsList().stream()
+                        .anyMatch(port -> taken.contains("port " + port.getPublishedPort() + "/" + port.getProtocol())
+                                && !service.getEndpoint().getPortsList().contains(port));
+    }
+
+    /** Returns what a service lacks at rest for no reason, or null. */
+    static @Nullable String missing(ClusterState state, Service service, Set<String> taken) {
+        EndpointSpec spec = service.getSpec().getEndpoint();
+        Set<String> has = new HashSet<>();
+        service.getEndpoint().getVirtualIpsList().forEach(each -> has.add(each.getNetworkId()));
+        Set<String> asked = spec.getMode() == EndpointSpec.ResolutionMode.VIP ? networks(state, service.getSpec().getTask(), spec) : Set.of();
+        boolean whole = has.equals(asked) && service.getEndpoint().getSpec().equals(spec);
+        return asked.containsAll(has) && (whole || mayWait(state, service, taken))
+                ? null
+                : Tasks.name(service) + " has virtual addresses in " + has + " and asks for " + asked + ", or other ports";
+    }
+
+    /** Returns a network that has no subnet at rest although there is one for it, or null. */
+    static @Nullable String missing(ClusterState state) {
+        List<String> used = state.networks().values().stream()
+                .flatMap(network -> network.getIpam().getConfigsList().stream())
+                .map(IPAMConfig::getSubnet)
+                .toList();
+        Cluster cluster = Objects.requireNonNull(state.cluster());
+        for (Network network : state.networks().values()) {
+            if (network.hasDriverState()) {
+                continue;
+            }
+            List<IPAMConfig> asked = network.getSpec().getIpam().getConfigsList();
+            boolean blocked = asked.isEmpty()
+                    ? cluster.getDefaultAddressPoolList().stream()
+                            .anyMatch(pool -> used.stream().filter(each -> NetworkRules.overlap(pool, each)).count()
+                                    == 1L << (cluster.getSubnetSize() - NetworkRules.prefix(pool)))
+                    : asked.stream().anyMatch(config -> used.stream().anyMatch(each -> NetworkRules.overlap(each, config.getSubnet())));
+            if (!blocked) {
+                return "network " + network.getSpec().getAnnotations().getName() + " has no subnet";
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,75 @@
+package io.skep.simulation;
+
+import java.util.ArrayList;
+import java.util.function.BiConsumer;
+import io.skep.store.ClusterState;
+import io.skep.store.Commit;
+import io.skep.store.Event;
+import java.util.HashSet;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.skep.wire.Service;
+import java.util.Set;
+import io.skep.wire.Task;
+/**
+ * What one committed entry did to the state.
+ *
+ * @param at the leader's time of the step
+ * @param term the term of the leader that decided it
+ * @param tasks the tasks of services that it created, changed or removed, by the id of their service; a service that
+ *     changed itself is there too. Services that are gone are not
+ */
+record Change(ClusterState before, ClusterState after, Instant at, long term, Map<String, List<OfTask>> tasks) {
+    /** A task before and after the entry; null where it is not there. */
+    record OfTask(@Nullable Task before, @Nullable Task after) {
+        /** Returns the task as it was last seen. */
+        Task task() {
+            return after == null ? Objects.requireNonNull(before) : after;
+        }
+
+        String id() {
+            return task().getId();
+        }
+    }
+
+    static Change of(Commit commit, Instant at, long term) {
+        Map<String, List<OfTask>> tasks = new LinkedHashMap<>();
+        Set<String> seen = new HashSet<>();
+        for (Event<?> event : commit.events()) {
+            if (event.object() instanceof Service service) {
+                tasks.computeIfAbsent(service.getId(), id -> new ArrayList<>());
+            } else if (event.object() instanceof Task task && seen.add(task.getId())) {
+                OfTask changed = new OfTask(
+                        commit.before().tasks().get(task.getId()), commit.after().tasks().get(task.getId()));
+                if (changed.before() != null || changed.after() != null) {
+                    tasks.computeIfAbsent(task.getServiceId(), id -> new ArrayList<>()).add(changed);
+                }
+            }
+        }
+        tasks.keySet().removeIf(id -> commit.after().services().get(id) == null);
+        return new Change(commit.before(), commit.after(), at, term, tasks);
+    }
+
+    /** Shows each service that is concerned, as it is now, with its tasks that changed. */
+    void forEachService(BiConsumer<Service, List<OfTask>> visitor) {
+        tasks.forEach((id, changed) -> visitor.accept(Objects.requireNonNull(after.services().get(id)), changed));
+    }
+
+    /** Returns a service as it was before, or as it is if it is new. */
+    Service earlier(Service service) {
+        return Objects.requireNonNullElse(before.services().get(service.getId()), service);
+    }
+
+    /** Returns whether the leader rolled a service back in this step: its loops saw both specs then. */
+    boolean rolledBack(Service service) {
+        return earlier(service).hasPreviousSpec() && !service.hasPreviousSpec();
+    }
+
+    boolean lostItsNode(Task task) {
+        return Tasks.lostItsNode(before, task) || Tasks.lostItsNode(after, task);
+    }
+}

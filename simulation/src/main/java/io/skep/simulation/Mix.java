@@ -1,0 +1,184 @@
+package io.skep.simulation;
+
+import static io.skep.simulation.Deed.Kind.ATTACH;
+import static io.skep.simulation.Deed.Kind.BREAK_CONNECTIONS;
+import static io.skep.simulation.Deed.Kind.CHANGE_CLUSTER;
+import static io.skep.simulation.Deed.Kind.CHANGE_NEEDS;
+import static io.skep.simulation.Deed.Kind.CHANGE_POLICIES;
+import static io.skep.simulation.Deed.Kind.CREATE_DEMANDING_SERVICE;
+import static io.skep.simulation.Deed.Kind.CREATE_JOB;
+import static io.skep.simulation.Deed.Kind.CREATE_NETWORK;
+import static io.skep.simulation.Deed.Kind.CREATE_SECRET;
+import static io.skep.simulation.Deed.Kind.CREATE_SERVICE;
+import static io.skep.simulation.Deed.Kind.DEMOTE;
+import static io.skep.simulation.Deed.Kind.HAND_OVER;
+import static io.skep.simulation.Deed.Kind.JOIN_NODE;
+import static io.skep.simulation.Deed.Kind.KILL_CONTAINER;
+import static io.skep.simulation.Deed.Kind.LABEL_NODE;
+import static io.skep.simulation.Deed.Kind.LOSE_OFFICE;
+import static io.skep.simulation.Deed.Kind.PARTITION;
+import static io.skep.simulation.Deed.Kind.PROMOTE;
+import static io.skep.simulation.Deed.Kind.READ;
+import static io.skep.simulation.Deed.Kind.REBOOT;
+import static io.skep.simulation.Deed.Kind.REMOVE_NETWORK;
+import static io.skep.simulation.Deed.Kind.REMOVE_NODE;
+import static io.skep.simulation.Deed.Kind.REMOVE_SERVICE;
+import static io.skep.simulation.Deed.Kind.REPEAT_REQUEST;
+import static io.skep.simulation.Deed.Kind.RESTART_DAEMON;
+import static io.skep.simulation.Deed.Kind.RESTART_MANAGERS;
+import static io.skep.simulation.Deed.Kind.ROLL_BACK_SERVICE;
+import static io.skep.simulation.Deed.Kind.RUN_JOB_AGAIN;
+import static io.skep.simulation.Deed.Kind.SCALE_SERVICE;
+import static io.skep.simulation.Deed.Kind.SET_AVAILABILITY;
+import static io.skep.simulation.Deed.Kind.UPDATE_SERVICE;
+
+import java.util.SplittableRandom;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+/**
+ * What one run is made of (swarm testing). With one distribution for all seeds every run has a little of everything, and
+ * no feature is used hard. So each seed picks a focus, leaves out many kinds of operations and faults altogether, and
+ * makes each feature of services and nodes absent, rare or common.
+ */
+final class Mix {
+    /** The one distribution of plans that are not varied; their traces stay as they were recorded. */
+    static final Mix UNIFORM = new Mix();
+
+    /** What a run does most: the first kind of operation is also what it begins with. */
+    enum Focus {
+        EVERYTHING(CREATE_SERVICE),
+        UPDATES(CREATE_SERVICE, UPDATE_SERVICE, CHANGE_POLICIES, ROLL_BACK_SERVICE, HAND_OVER),
+        HISTORY(CREATE_SERVICE, KILL_CONTAINER, CHANGE_CLUSTER, SCALE_SERVICE),
+        JOBS(CREATE_JOB, RUN_JOB_AGAIN, KILL_CONTAINER, SET_AVAILABILITY, REBOOT),
+        ALLOCATION(CREATE_DEMANDING_SERVICE, CREATE_NETWORK, REMOVE_NETWORK, CHANGE_NEEDS, REMOVE_SERVICE, ATTACH),
+        AGENTS(CREATE_SERVICE, RESTART_DAEMON, REBOOT, SCALE_SERVICE, REMOVE_SERVICE, BREAK_CONNECTIONS),
+        REQUESTS(CREATE_SERVICE, REPEAT_REQUEST, LOSE_OFFICE, RESTART_MANAGERS, READ),
+        NODES(CREATE_SERVICE, SET_AVAILABILITY, LABEL_NODE, PROMOTE, DEMOTE, REMOVE_NODE, JOIN_NODE, PARTITION);
+
+        @SuppressWarnings("ImmutableEnumChecker")
+        private final List<Deed.Kind> kinds;
+
+        Focus(Deed.Kind... kinds) {
+            this.kinds = List.of(kinds);
+        }
+    }
+
+    /** What services, networks and nodes may have. */
+    enum Feature {
+        /** No constraints, reservations or limits of replicas, so that every task finds a node. */
+        FITS_ANYWHERE,
+        RESTART_LIMITS,
+        RESTART_WINDOWS,
+        UPDATE_POLICIES,
+        UDP_PORTS,
+        DNS_ROUND_ROBIN,
+        NETWORKS,
+        ADDRESS_RANGES,
+        /** Operations on containers fail for a while, hang, or ignore that they are cancelled. */
+        ENGINE_TROUBLE,
+        /** An operation or fault follows the one before within moments. */
+        BURSTS
+    }
+
+    private static final int[] PERCENTS = {0, 0, 25, 80};
+    private static final int FOCUS_WEIGHT = 14;
+
+    final Focus focus;
+
+    /** The images that services have. */
+    final List<String> images;
+
+    /** Whether nodes run tasks with the real task manager, and not as a foreign agent would. */
+    final boolean taskManagers;
+
+    /** Whether task managers keep their tasks in real files. */
+    final boolean files;
+
+    /** Whether the cluster has few subnets, with few addresses. */
+    final boolean smallPools;
+
+    /** Whether more requests are made than the cluster remembers. */
+    final boolean flood;
+
+    /** Whether the run ends with the loss of machines: see {@link Farewell}. */
+    final boolean farewell;
+
+    private final Map<Deed.Kind, Integer> weights = new EnumMap<>(Deed.Kind.class);
+    private final Map<Feature, Integer> percents = new EnumMap<>(Feature.class);
+
+    private Mix() {
+        focus = Focus.EVERYTHING;
+        images = SimulatedRunner.IMAGES;
+        taskManagers = false;
+        files = false;
+        smallPools = false;
+        flood = false;
+        farewell = true;
+    }
+
+    Mix(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        focus = Focus.values()[random.nextInt(Focus.values().length)];
+        taskManagers = focus == Focus.AGENTS || random.nextInt(5) > 0;
+        files = taskManagers && random.nextInt(focus == Focus.AGENTS ? 2 : 10) == 0;
+        smallPools = random.nextInt(focus == Focus.ALLOCATION ? 2 : 8) == 0;
+        flood = focus == Focus.REQUESTS && random.nextInt(4) == 0;
+        farewell = focus == Focus.NODES || random.nextInt(4) == 0;
+        List<String> chosen = new ArrayList<>(List.of(SimulatedRunner.GOOD));
+        SimulatedRunner.IMAGES.stream().filter(image -> random.nextBoolean()).forEach(chosen::add);
+        images = List.copyOf(chosen);
+        // Some runs are all operators, some are mostly bad luck.
+        int faultWeight = random.nextInt(4);
+        for (Deed.Kind kind : Deed.Kind.values()) {
+            boolean leftOut = focus != Focus.EVERYTHING && random.nextBoolean();
+            int weight = leftOut ? 0 : kind.weight() * (kind.isFault() ? faultWeight : 2);
+            weights.put(kind, weight + (focus.kinds.contains(kind) ? FOCUS_WEIGHT * random.nextInt(1, 4) : 0));
+        }
+        for (Feature feature : Feature.values()) {
+            percents.put(feature, PERCENTS[random.nextInt(PERCENTS.length)]);
+        }
+        switch (focus) {
+            case UPDATES -> common(Feature.FITS_ANYWHERE, Feature.UPDATE_POLICIES);
+            case HISTORY, JOBS, AGENTS -> common(Feature.FITS_ANYWHERE);
+            case ALLOCATION -> common(Feature.NETWORKS);
+            default -> {}
+        }
+    }
+
+    private void common(Feature... features) {
+        for (Feature feature : features) {
+            percents.put(feature, PERCENTS[PERCENTS.length - 1]);
+        }
+    }
+
+    /** Returns what a run begins with, so that there is something to operate on. */
+    List<Deed.Kind> opening() {
+        Deed.Kind first = focus.kinds.getFirst();
+        return List.of(CREATE_NETWORK, CREATE_SECRET, first, first);
+    }
+
+    Deed.Kind nextKind(Random random) {
+        int point = random.nextInt(weights.values().stream().mapToInt(Integer::intValue).sum());
+        for (Map.Entry<Deed.Kind, Integer> each : weights.entrySet()) {
+            point -= each.getValue();
+            if (point < 0) {
+                return each.getKey();
+            }
+        }
+        throw new IllegalStateException("weights do not add up");
+    }
+
+    /** Decides whether one more service, network or operation has a feature. Takes no chance where none may. */
+    boolean has(Feature feature, Random random) {
+        int percent = percents.getOrDefault(feature, 0);
+        return percent > 0 && random.nextInt(100) < percent;
+    }
+
+    @Override
+    public String toString() {
+        return focus + (taskManagers ? "" : ", foreign agents") + (smallPools ? ", small pools" : "") + ", " + percents;
+    }
+}

@@ -1,0 +1,277 @@
+package io.skep.simulation;
+
+import io.skep.agent.ClusterNetworking;
+import java.util.Collection;
+import io.skep.wire.Config;
+import java.util.function.Consumer;
+import io.skep.agent.Controller;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import io.skep.agent.LogSink;
+import io.skep.wire.LogSubscriptionOptions;
+import io.skep.agent.ManagerDoor;
+import java.util.Map;
+import io.skep.agent.NetworkPlaces;
+import io.skep.agent.NodeAddresses;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.skep.wire.Peer;
+import io.skep.wire.PluginDescription;
+import java.util.Random;
+import java.util.concurrent.ScheduledExecutorService;
+import io.skep.wire.Secret;
+import java.util.Set;
+import io.skep.agent.StatusReporter;
+import io.skep.wire.Task;
+import io.skep.agent.TaskManager;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import io.skep.agent.TaskStore;
+import java.util.TreeSet;
+import io.skep.agent.Executor;
+import io.skep.simulation.SimulatedEngine.Container;
+
+/**
+ * The real {@link TaskManager} during one life of a daemon, on a {@link SimulatedEngine}. Whatever it loads, stores and
+ * reports is checked against what became of the containers.
+ */
+final class RealTasks implements NodeTasks {
+    static final String RULE = "a node runs its tasks as told, and tells the truth";
+
+    private final World world;
+    private final SimulatedEngine engine;
+    private final SimulatedProcess process;
+    private final Random random;
+    private final SimulatedRunner.Witness witness;
+    private final Consumer<List<Peer>> managers;
+    private final TaskManager manager;
+    private final Map<String, SimulatedController> controllers = new HashMap<>();
+    private final Map<String, Task> assigned = new HashMap<>();
+    private final Set<String> dependencies = new HashSet<>();
+    private @Nullable ClusterNetworking networking;
+
+    /**
+     * Makes it.
+     *
+     * @param managers hears whom to ask first in gossip
+     */
+    RealTasks(
+            World world,
+            SimulatedEngine engine,
+            SimulatedProcess process,
+            Random random,
+            SimulatedRunner.Witness witness,
+            Consumer<List<Peer>> managers) {
+        this.world = world;
+        this.engine = engine;
+        this.process = process;
+        this.random = random;
+        this.witness = witness;
+        this.managers = managers;
+        this.manager = new TaskManager(new Containers(), new CheckedStore(engine.openStore()), process);
+    }
+
+    private void require(boolean holds, String otherwise) {
+        if (!holds) {
+            throw world.verdict().broken(RULE, process.host() + " " + otherwise);
+        }
+    }
+
+    @Override
+    public String unavailable() {
+        return manager.unavailable();
+    }
+
+    @Override
+    public void start(ScheduledExecutorService serial) {
+        manager.start(serial);
+        require(Objects.equals(networking, engine.networking), "did not recover its networks");
+        for (Container each : engine.running()) {
+            TaskStatus stored = engine.stored.get(each.task.getId());
+            // One that is starting may wait for its secrets.
+            require(
+                    controllers.containsKey(each.task.getId()) || (stored != null && stored.getState() == TaskState.STARTING),
+                    "did not recover running task " + each.task.getId());
+        }
+    }
+
+    @Override
+    public void provide(List<Secret> secrets, List<Config> configs) {
+        manager.provide(secrets, configs);
+    }
+
+    @Override
+    public void networking(ClusterNetworking next) {
+        manager.networking(next);
+        require(next.equals(networking), "does not use the networks that it was told");
+        engine.networking = next;
+    }
+
+    @Override
+    public void assign(Task task, StatusReporter reporter) {
+        witness.assigned(task);
+        assigned.put(task.getId(), task);
+        manager.assign(task, (taskId, status) -> {
+            require(status.equals(engine.stored.get(taskId)), "reports a status of " + taskId + " that it has not stored");
+            reporter.report(taskId, status);
+        });
+    }
+
+    @Override
+    public void remove(String taskId) {
+        manager.remove(taskId);
+    }
+
+    @Override
+    public void retain(Set<String> taskIds) {
+        manager.retain(taskIds);
+    }
+
+    @Override
+    public Collection<String> tasks() {
+        Set<String> all = new TreeSet<>(engine.stored.keySet());
+        all.addAll(engine.ids());
+        return all;
+    }
+
+    @Override
+    public Collection<String> dependencies() {
+        return dependencies;
+    }
+
+    @Override
+    public void crash() {
+        // Containers go on without their daemon.
+    }
+
+    /** Fails unless a task's new status is true. */
+    private void check(String taskId, TaskStatus status) {
+        TaskStatus before = engine.stored.put(taskId, status);
+        if (before == null || before.getState() == status.getState()) {
+            return;
+        }
+        String says = "says that task " + taskId + " is " + status.getState();
+        require(
+                before.getStateValue() < status.getStateValue() && before.getStateValue() <= TaskState.RUNNING_VALUE,
+                says + " after " + before.getState());
+        Container container = engine.container(taskId);
+        boolean runs = container != null && container.isRunning();
+        SimulatedController controller = controllers.get(taskId);
+        Task task = assigned.get(taskId);
+        if (task != null && status.getErr().endsWith("was not sent to this node")) {
+            Invariants.used(task).stream().filter(id -> !dependencies.contains(id)).forEach(id -> witness.misses(task, id));
+            require(!dependencies.containsAll(Invariants.used(task)), says + " for want of a secret that is there");
+            require(!runs, says + ", and it runs");
+            return;
+        }
+        boolean failed = controller != null && controller.hasFailed();
+        require(
+                switch (status.getState()) {
+                    case READY -> container != null;
+                    case RUNNING -> engine.wasStarted(taskId);
+                    case COMPLETE -> container != null && Objects.equals(container.exitCode, 0);
+                    case SHUTDOWN -> !runs;
+                    case FAILED -> failed && !runs && before.getStateValue() >= TaskState.STARTING_VALUE;
+                    case REJECTED -> failed && !engine.wasStarted(taskId);
+                    default -> true;
+                },
+                says + ", which is not so");
+    }
+
+    private final class CheckedStore implements TaskStore {
+        private final TaskStore store;
+
+        CheckedStore(TaskStore store) {
+            this.store = store;
+        }
+
+        @Override
+        public List<Task> load() {
+            List<Task> tasks = store.load();
+            Map<String, TaskStatus> loaded = new HashMap<>();
+            tasks.forEach(task -> loaded.put(task.getId(), task.getStatus()));
+            require(loaded.equals(engine.stored), "loads other tasks than it stored");
+            return tasks;
+        }
+
+        @Override
+        public void put(Task task) {
+            check(task.getId(), task.getStatus());
+            store.put(task);
+        }
+
+        @Override
+        public void putStatus(String taskId, TaskStatus status) {
+            require(engine.stored.containsKey(taskId), "stores a status of task " + taskId + " without the task");
+            check(taskId, status);
+            store.putStatus(taskId, status);
+        }
+
+        @Override
+        public void remove(String taskId) {
+            require(engine.container(taskId) == null, "forgets task " + taskId + " and leaves its container");
+            engine.stored.remove(taskId);
+            controllers.remove(taskId);
+            store.remove(taskId);
+        }
+
+        @Override
+        public @Nullable ClusterNetworking networking() {
+            return store.networking();
+        }
+
+        @Override
+        public void putNetworking(ClusterNetworking next) {
+            store.putNetworking(next);
+        }
+    }
+
+    private final class Containers implements Executor {
+        @Override
+        public String unavailable() {
+            return "";
+        }
+
+        @Override
+        public List<PluginDescription> drivers() {
+            return List.of();
+        }
+
+        @Override
+        public void enter(NodeAddresses addresses, NetworkPlaces places, ManagerDoor door) {
+            throw new UnsupportedOperationException("only the agent around the core does this");
+        }
+
+        @Override
+        public void provide(List<Secret> secrets, List<Config> configs) {
+            dependencies.clear();
+            secrets.forEach(secret -> dependencies.add(secret.getId()));
+            configs.forEach(config -> dependencies.add(config.getId()));
+        }
+
+        @Override
+        public void networking(ClusterNetworking next) {
+            networking = next;
+            managers.accept(next.managers());
+        }
+
+        @Override
+        public Controller controller(Task task) {
+            SimulatedController made = new SimulatedController(world, engine, process, random, task, () -> dependencies);
+            controllers.put(task.getId(), made);
+            return made;
+        }
+
+        @Override
+        public Runnable logs(Task task, LogSubscriptionOptions options, LogSink sink) {
+            sink.ended();
+            return () -> {};
+        }
+
+        @Override
+        public void removeAll() {
+            throw new UnsupportedOperationException("only the agent around the core does this");
+        }
+    }
+}

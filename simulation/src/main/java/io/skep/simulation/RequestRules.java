@@ -1,0 +1,214 @@
+package io.skep.simulation;
+
+import java.util.ArrayList;
+import io.skep.wire.Cluster;
+import io.skep.store.ClusterState;
+import io.skep.wire.Command;
+import io.skep.wire.CommandResult;
+import java.util.HashMap;
+import java.util.HashSet;
+import io.skep.store.Kind;
+import java.util.LinkedHashMap;
+import java.util.List;
+import io.skep.wire.LogEntry;
+import io.skep.wire.LogTransaction;
+import java.util.Map;
+import io.skep.wire.Node;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.skep.wire.RequestOutcome;
+import io.skep.wire.Service;
+import java.util.Set;
+import io.skep.wire.UpdateServiceRequest;
+import io.skep.manager.Executed;
+
+/** The rules about commands: each is carried out once, as it was asked, and its answer is remembered. */
+final class RequestRules {
+    /** How many answers every manager must remember. */
+    static final int REMEMBERED = 4096;
+
+    private static final String RULE = "acknowledged is done, once";
+    private static final String EFFECT = "commands do what they say";
+
+    private record Answered(String requestId, int number, long version, CommandResult result) {}
+
+    private final Verdict verdict;
+    private final Map<String, Command> asked = new HashMap<>();
+    private final Map<String, Answered> byId = new HashMap<>();
+    private final List<Answered> inOrder = new ArrayList<>();
+
+    /** Requests that were carried out so long ago that a repetition may count as a new one. */
+    private final Set<String> forgotten = new HashSet<>();
+
+    RequestRules(Verdict verdict) {
+        this.verdict = verdict;
+    }
+
+    void asks(Command command) {
+        asked.put(command.getRequestId(), command);
+    }
+
+    boolean isCarriedOut(String requestId) {
+        return byId.containsKey(requestId);
+    }
+
+    void committed(LogEntry entry, Change change) {
+        Map<String, List<Command>> byObject = new LinkedHashMap<>();
+        for (LogTransaction transaction : entry.getTransactionsList()) {
+            for (RequestOutcome outcome : transaction.getOutcomesList()) {
+                note(outcome, change.after().version());
+                Command command = asked.get(outcome.getRequestId());
+                if (command != null) {
+                    byObject.computeIfAbsent(idOf(outcome.getResult()), id -> new ArrayList<>()).add(command);
+                }
+            }
+        }
+        byObject.forEach((id, commands) -> checkEffect(change, id, commands));
+        change.forEachService((service, tasks) -> {
+            Service before = change.before().services().get(service.getId());
+            boolean same = before != null && before.getSpec().equals(service.getSpec());
+            if (!same && !byObject.containsKey(service.getId()) && !change.rolledBack(service)) {
+                throw verdict.broken(EFFECT, Tasks.name(service) + " changed, and no command that did so is committed");
+            }
+        });
+    }
+
+    private void note(RequestOutcome outcome, long version) {
+        String id = outcome.getRequestId();
+        Answered now = new Answered(id, inOrder.size(), version, outcome.getResult());
+        Answered before = byId.put(id, now);
+        if (before != null && now.number() - before.number() <= REMEMBERED) {
+            throw verdict.broken(
+                    RULE, "request " + id + " was carried out in version " + before.version() + " and again in version " + version);
+        }
+        inOrder.add(now);
+        if (inOrder.size() > REMEMBERED) {
+            forgotten.add(inOrder.get(now.number() - REMEMBERED).requestId());
+        }
+    }
+
+    private static String idOf(CommandResult result) {
+        return switch (result.getKindCase()) {
+            case SERVICE -> result.getService().getId();
+            case NODE -> result.getNode().getId();
+            case NETWORK -> result.getNetwork().getId();
+            case CLUSTER -> result.getCluster().getId();
+            case SECRET -> result.getSecret().getId();
+            case CONFIG -> result.getConfig().getId();
+            default -> result.getId();
+        };
+    }
+
+    /** Checks the commands of one step that concern one object. */
+    private void checkEffect(Change change, String id, List<Command> commands) {
+        long updates = commands.stream()
+                .filter(each -> each.hasUpdateService() || each.hasUpdateNode() || each.hasUpdateCluster())
+                .count();
+        Command last = commands.getLast();
+        if (updates > 1 || !(commands.size() == 1 ? hasEffect(change, id, last) : isGone(change.after(), id, last))) {
+            throw verdict.broken(
+                    EFFECT, "request " + last.getRequestId() + " (" + last.getKindCase() + ") was stale, or has another effect");
+        }
+    }
+
+    private static boolean hasEffect(Change change, String id, Command command) {
+        ClusterState before = change.before();
+        ClusterState after = change.after();
+        return switch (command.getKindCase()) {
+            case CREATE_SERVICE -> {
+                Service made = after.services().get(id);
+                yield made != null && made.getSpec().equals(command.getCreateService().getSpec());
+            }
+            case UPDATE_SERVICE -> isUpdated(before.services().get(id), after.services().get(id), command.getUpdateService());
+            case UPDATE_NODE -> {
+                Node was = before.nodes().get(id);
+                Node is = after.nodes().get(id);
+                yield was != null
+                        && is != null
+                        && was.getMeta().getVersion().equals(command.getUpdateNode().getNodeVersion())
+                        && is.getSpec().equals(command.getUpdateNode().getSpec());
+            }
+            case UPDATE_CLUSTER -> {
+                Cluster was = Objects.requireNonNull(before.cluster());
+                Cluster is = Objects.requireNonNull(after.cluster());
+                yield was.getMeta().getVersion().equals(command.getUpdateCluster().getClusterVersion())
+                        && is.getSpec().getOrchestration().equals(command.getUpdateCluster().getSpec().getOrchestration());
+            }
+            case CREATE_NETWORK -> after.networks().get(id) != null;
+            case CREATE_SECRET -> after.secrets().get(id) != null;
+            case CREATE_CONFIG -> after.configs().get(id) != null;
+            default -> isGone(after, id, command);
+        };
+    }
+
+    /** Returns false if the command removes an object that is still there. */
+    private static boolean isGone(ClusterState state, String id, Command command) {
+        return switch (command.getKindCase()) {
+            case REMOVE_SERVICE, REMOVE_NODE, REMOVE_NETWORK, REMOVE_SECRET, REMOVE_CONFIG, DETACH_NETWORK ->
+                Kind.ALL.stream().allMatch(kind -> state.table(kind).get(id) == null);
+            default -> true;
+        };
+    }
+
+    private static boolean isUpdated(@Nullable Service was, @Nullable Service is, UpdateServiceRequest request) {
+        if (was == null || is == null || !was.getMeta().getVersion().equals(request.getServiceVersion())) {
+            return false;
+        }
+        boolean back = request.getRollback() == UpdateServiceRequest.Rollback.PREVIOUS;
+        if (!is.hasPreviousSpec()) {
+            // The update failed at once, and was rolled back.
+            return is.getSpec().equals(was.getSpec());
+        }
+        return is.getSpec().equals(back ? was.getPreviousSpec() : request.getSpec())
+                && is.getPreviousSpec().equals(was.getSpec())
+                && is.getPreviousSpecVersion().equals(was.getSpecVersion())
+                && !is.getSpecVersion().equals(was.getSpecVersion());
+    }
+
+    /** Fails unless a manager's state has the last answers up to its version, and not many more. */
+    void requireRemembered(String manager, ClusterState state) {
+        int end = inOrder.size();
+        while (end > 0 && inOrder.get(end - 1).version() > state.version()) {
+            end--;
+        }
+        for (Answered each : inOrder.subList(Math.max(0, end - REMEMBERED), end)) {
+            if (!each.result().equals(state.outcome(each.requestId()))) {
+                throw verdict.broken(RULE, manager + " does not remember the answer to request " + each.requestId());
+            }
+        }
+        if (end > REMEMBERED) {
+            Answered old = inOrder.get(end - REMEMBERED - 1);
+            if (old.equals(byId.get(old.requestId())) && state.outcome(old.requestId()) != null) {
+                throw verdict.broken("nothing leaks", manager + " remembers more than " + REMEMBERED + " answers");
+            }
+        }
+    }
+
+    /** A caller was told that its command is done. */
+    void acknowledged(String manager, String requestId, Executed executed) {
+        Answered known = byId.get(requestId);
+        if (known == null) {
+            throw verdict.broken(
+                    RULE, manager + " acknowledged request " + requestId + " of version " + executed.version() + ", which is not committed");
+        }
+        if (forgotten.contains(requestId)) {
+            return;
+        }
+        if (known.version() > executed.version()) {
+            throw verdict.broken(
+                    RULE, manager + " said version " + executed.version() + " holds request " + requestId + ", but it is " + known.version());
+        }
+        if (!idOf(known.result()).equals(idOf(executed.result()))) {
+            throw verdict.broken(RULE, manager + " gave another answer to request " + requestId + " than is committed");
+        }
+    }
+
+    /** A caller was told that its command is refused. */
+    void refused(String manager, String requestId) {
+        Answered known = byId.get(requestId);
+        if (known != null && !forgotten.contains(requestId)) {
+            throw verdict.broken(
+                    RULE, manager + " refused request " + requestId + ", which was carried out in version " + known.version());
+        }
+    }
+}

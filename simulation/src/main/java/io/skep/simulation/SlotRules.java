@@ -1,0 +1,208 @@
+package io.skep.simulation;
+
+import io.skep.store.ClusterState;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import io.skep.wire.Node;
+import org.jspecify.annotations.Nullable;
+import io.skep.wire.ReplicatedJob;
+import io.skep.wire.RestartPolicy.RestartCondition;
+import io.skep.wire.RestartPolicy;
+import io.skep.wire.Service;
+import java.util.Set;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.util.TreeMap;
+import io.skep.wire.UpdateConfig.UpdateOrder;
+import io.skep.wire.Version;
+/**
+ * The rules about the tasks of a slot over time: none is stopped without a reason, a restart waits for its delay, a job
+ * does as much at once as it should, and at rest every slot has a live task or no restart left.
+ */
+final class SlotRules {
+    private static final String STOPS = "tasks stop for a reason";
+    private static final String RESTARTS = "restarts as asked";
+    private static final String JOBS = "jobs as asked";
+
+    private record Series(String serviceId, String slot, Version version, Version iteration) {
+        static Series of(Service service, Task task) {
+            return new Series(service.getId(), Tasks.slot(service, task), task.getSpecVersion(), task.getJobIteration());
+        }
+    }
+
+    private record Restart(Task ended, Instant due) {}
+
+    private final Verdict verdict;
+    private final Map<Series, Integer> ends = new HashMap<>();
+
+    /** Replacements that wait for their restart delay. */
+    private final Map<String, Restart> restarts = new HashMap<>();
+
+    SlotRules(Verdict verdict) {
+        this.verdict = verdict;
+    }
+
+    void check(Change change, Service service, List<Change.OfTask> tasks) {
+        for (Change.OfTask each : tasks) {
+            Task before = each.before();
+            Task after = each.after();
+            if (after != null && Tasks.endedByItself(after) && (before == null || !Tasks.isTerminal(before))) {
+                ends.merge(Series.of(service, after), 1, Integer::sum);
+                checkEnforced(change, after);
+            }
+            if (before != null && Tasks.isLive(before) && after != null && !Tasks.isWanted(after) && !change.rolledBack(service)) {
+                checkStop(change, service, before, after);
+            }
+            if (after != null) {
+                checkDelay(change, service, before == null, after);
+            }
+        }
+        if (Operators.isJob(service)) {
+            checkJob(change, service);
+        }
+    }
+
+    private void checkEnforced(Change change, Task task) {
+        if (task.getStatus().getMessage().equals(Tasks.ENFORCED)
+                && Tasks.meets(change.after(), task, task.getSpec().getPlacement())) {
+            throw verdict.broken(STOPS, Invariants.describe(task) + " is rejected, and its node meets its constraints");
+        }
+    }
+
+    private void checkStop(Change change, Service service, Task before, Task task) {
+        boolean ended = Tasks.isTerminal(task) && before.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE;
+        if (ended || change.lostItsNode(task)) {
+            return;
+        }
+        List<Task> others = Tasks.inSlot(change.after(), service, task).stream()
+                .filter(other -> !other.getId().equals(task.getId()))
+                .toList();
+        boolean reason;
+        if (Operators.isJob(service)) {
+            reason = !Tasks.isOfThisRun(service, task)
+                    || others.stream().anyMatch(other -> Tasks.is(other, TaskState.COMPLETE) && Tasks.isOfThisRun(service, other));
+        } else if (task.getDesiredState() == TaskState.REMOVE) {
+            reason = filled(change.after(), service).size() >= service.getSpec().getReplicated().getReplicas()
+                    && Tasks.slots(change.before(), service).size() > service.getSpec().getReplicated().getReplicas();
+        } else if (Tasks.isGlobal(service) && !Tasks.meets(change.after(), task, service.getSpec().getTask().getPlacement())) {
+            reason = true;
+        } else {
+            reason = Tasks.isOutdated(change.after(), service, before)
+                    || servesElsewhere(service, before)
+                    || servesElsewhere(change.earlier(service), before)
+                    || others.stream().anyMatch(other -> Tasks.isLive(change.before().tasks().get(other.getId())));
+            if (service.getSpec().getUpdate().getOrder() == UpdateOrder.START_FIRST
+                    && Tasks.is(task, TaskState.RUNNING)
+                    && others.stream().noneMatch(other -> Tasks.is(other, TaskState.RUNNING))) {
+                throw verdict.broken(STOPS, Invariants.describe(task) + " is stopped before its replacement runs");
+            }
+        }
+        if (!reason) {
+            throw verdict.broken(STOPS, Invariants.describe(task) + " is stopped, and nothing is wrong with it");
+        }
+    }
+
+    private static boolean servesElsewhere(Service service, Task task) {
+        return !Tasks.is(task, TaskState.NEW) && !task.getEndpoint().equals(service.getEndpoint());
+    }
+
+    private void checkDelay(Change change, Service service, boolean isNew, Task task) {
+        // Of two tasks that one step makes, a new leader cannot tell which followed the one that ended.
+        if (isNew && !change.rolledBack(service) && change.earlier(service).getSpec().equals(service.getSpec())) {
+            List<Task> slot = Tasks.inSlot(change.before(), service, task);
+            for (Task earlier : slot) {
+                Task ended = change.after().tasks().get(earlier.getId());
+                if (Tasks.isWanted(earlier)
+                        && ended != null
+                        && Tasks.endedByItself(ended)
+                        && !change.lostItsNode(ended)
+                        && Series.of(service, ended).equals(Series.of(service, task))
+                        && slot.stream().allMatch(other -> other.equals(earlier) || Tasks.createdAt(other).isBefore(Tasks.createdAt(earlier)))) {
+                    RestartPolicy policy = task.getSpec().getRestart();
+                    Duration delay = policy.hasDelay() ? Tasks.duration(policy.getDelay()) : Duration.ofSeconds(5);
+                    restarts.put(task.getId(), new Restart(ended, change.at().plus(delay)));
+                }
+            }
+        }
+        Restart restart = task.getDesiredState() == TaskState.READY ? null : restarts.remove(task.getId());
+        if (restart != null && Tasks.isWanted(task) && change.at().isBefore(restart.due()) && !change.lostItsNode(restart.ended())) {
+            throw verdict.broken(RESTARTS, Invariants.describe(task) + " is to start before its restart delay is over");
+        }
+    }
+
+    private void checkJob(Change change, Service job) {
+        String name = Tasks.name(job);
+        Service earlier = change.earlier(job);
+        if (!earlier.getSpec().equals(job.getSpec()) && earlier.getJobStatus().equals(job.getJobStatus())) {
+            throw verdict.broken(JOBS, name + " was updated, and does not run again");
+        }
+        Set<Long> used = new HashSet<>();
+        Set<Long> underWay = new HashSet<>();
+        ReplicatedJob asked = job.getSpec().getReplicatedJob();
+        for (Task task : change.after().tasksOfService(job.getId())) {
+            if (!Tasks.isOfThisRun(job, task)) {
+                if (Tasks.isLive(task)) {
+                    throw verdict.broken(JOBS, Invariants.describe(task) + " is of an earlier run");
+                }
+            } else if (job.getSpec().hasReplicatedJob()) {
+                used.add(task.getSlot());
+                if (Tasks.isWanted(task) && !Tasks.is(task, TaskState.COMPLETE)) {
+                    underWay.add(task.getSlot());
+                }
+            }
+        }
+        boolean idles = underWay.size() < asked.getMaxConcurrent() && used.size() < asked.getTotalCompletions();
+        if (idles || underWay.size() > asked.getMaxConcurrent() || used.size() > asked.getTotalCompletions()) {
+            throw verdict.broken(
+                    JOBS,
+                    name + " has begun " + used.size() + " of " + asked.getTotalCompletions() + " slots and works on "
+                            + underWay.size() + " of " + asked.getMaxConcurrent() + " at once");
+        }
+    }
+
+    /** Returns the slots that have tasks which are not to be removed. */
+    private static Map<String, List<Task>> filled(ClusterState state, Service service) {
+        Map<String, List<Task>> slots = Tasks.slots(state, service);
+        slots.values().forEach(tasks -> tasks.removeIf(task -> task.getDesiredState() == TaskState.REMOVE));
+        slots.values().removeIf(List::isEmpty);
+        return slots;
+    }
+
+    /** Returns what the slots of a service lack at rest, or null. */
+    @Nullable String missing(ClusterState state, Service service) {
+        Map<String, List<Task>> slots = filled(state, service);
+        if (service.getSpec().hasReplicated() && slots.size() != service.getSpec().getReplicated().getReplicas()) {
+            return Tasks.name(service) + " has " + slots.size() + " slots of " + service.getSpec().getReplicated().getReplicas();
+        }
+        if (Tasks.isGlobal(service)) {
+            Map<String, List<Task>> all = slots;
+            slots = new TreeMap<>();
+            for (Node node : state.nodes().values()) {
+                if (Goal.fits(node, service)) {
+                    slots.put(node.getId(), all.getOrDefault(node.getId(), List.of()));
+                }
+            }
+        }
+        for (Map.Entry<String, List<Task>> slot : slots.entrySet()) {
+            List<Task> tasks = slot.getValue().stream().filter(task -> Tasks.isOfThisRun(service, task)).toList();
+            boolean unused = tasks.isEmpty() && service.getSpec().hasReplicatedJob();
+            if (!unused && tasks.stream().noneMatch(task -> Tasks.isLive(task) || isLast(service, task))) {
+                return "slot " + slot.getKey() + " of " + Tasks.name(service) + " has no live task, and may be restarted";
+            }
+        }
+        return null;
+    }
+
+    /** Returns whether the restart policy may allow no task after this one. */
+    private boolean isLast(Service service, Task task) {
+        RestartPolicy policy = task.getSpec().getRestart();
+        RestartCondition condition = task.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
+        return condition == RestartCondition.NONE
+                || (Tasks.is(task, TaskState.COMPLETE) && (condition != RestartCondition.ANY || Operators.isJob(service)))
+                || (policy.getMaxAttempts() > 0 && ends.getOrDefault(Series.of(service, task), 0) > policy.getMaxAttempts());
+    }
+}

@@ -73,7 +73,9 @@ final class Updater implements Loop {
     static boolean mayBeOfUpdate(Service service, Task task) {
         return isUnderWay(service)
                 && (task.getStatus().getStateValue() < TaskState.RUNNING_VALUE
-                        || !TaskStates.createdAt(task).isBefore(Times.instant(service.getUpdateStatus().getStartedAt())));
+                        || !TaskStates.createdAt(task)
+                                .isBefore(
+                                        Times.instant(service.getUpdateStatus().getStartedAt())));
     }
 
     private static boolean isUnderWay(Service service) {

@@ -1,24 +1,25 @@
 package io.skep.simulation;
 
-import java.util.ArrayList;
-import io.skep.wire.Cluster;
 import io.skep.store.ClusterState;
+import io.skep.wire.Cluster;
 import io.skep.wire.Endpoint;
 import io.skep.wire.EndpointSpec;
-import java.util.HashSet;
 import io.skep.wire.IPAMConfig;
-import java.util.List;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Service;
-import java.util.Set;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.TaskState;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The rules about what the allocator gives out over time: networks share no subnet or VXLAN ID, everything that is
  * asked for is given, nothing is taken away while it is needed, and nothing is removed that a service refers to.
@@ -46,18 +47,25 @@ final class AllocationRules {
             for (Node node : after.nodes().values()) {
                 Node was = before.nodes().get(node.getId());
                 if (was != null) {
-                    requireKept(node.getId(), was.getAttachmentsList(), node.getAttachmentsList().stream()
-                            .filter(each -> staysInUse(change, node, each.getNetwork())).toList());
+                    requireKept(
+                            node.getId(),
+                            was.getAttachmentsList(),
+                            node.getAttachmentsList().stream()
+                                    .filter(each -> staysInUse(change, node, each.getNetwork()))
+                                    .toList());
                 }
             }
         }
-        if (before.networks() != after.networks() || before.secrets() != after.secrets()
-                || before.configs() != after.configs() || before.services() != after.services()) {
+        if (before.networks() != after.networks()
+                || before.secrets() != after.secrets()
+                || before.configs() != after.configs()
+                || before.services() != after.services()) {
             after.services().values().forEach(service -> checkReferences(after, service));
         }
         change.forEachService((service, tasks) -> {
             Service earlier = change.earlier(service);
-            if (!earlier.getEndpoint().equals(service.getEndpoint()) || before.services().get(service.getId()) == null) {
+            if (!earlier.getEndpoint().equals(service.getEndpoint())
+                    || before.services().get(service.getId()) == null) {
                 checkEndpoint(change, earlier, service);
             }
             tasks.forEach(task -> checkTask(after, task));
@@ -70,14 +78,18 @@ final class AllocationRules {
         for (Network network : after.networks().values()) {
             String name = network.getSpec().getAnnotations().getName();
             Network was = before.networks().get(network.getId());
-            if (was != null && was.hasDriverState() && !(was.getIpam().equals(network.getIpam()) && was.getDriverState().equals(network.getDriverState()))) {
+            if (was != null
+                    && was.hasDriverState()
+                    && !(was.getIpam().equals(network.getIpam())
+                            && was.getDriverState().equals(network.getDriverState()))) {
                 throw verdict.broken(STABLE, "network " + name + " has other subnets or VXLAN IDs than before");
             }
             List<IPAMConfig> given = network.getIpam().getConfigsList();
             if (given.isEmpty()) {
                 continue;
             }
-            List<String> own = List.of(network.getDriverState().getOptionsOrDefault(VXLAN_IDS, "").split(",", -1));
+            List<String> own = List.of(
+                    network.getDriverState().getOptionsOrDefault(VXLAN_IDS, "").split(",", -1));
             if (own.size() != given.size() || !own.stream().allMatch(id -> !id.isEmpty() && ids.add(id))) {
                 throw verdict.broken("one owner", "network " + name + " has no VXLAN ID of its own for each subnet");
             }
@@ -87,13 +99,19 @@ final class AllocationRules {
                 }
                 subnets.add(config);
             }
-            List<String> asked = network.getSpec().getIpam().getConfigsList().stream().map(IPAMConfig::getSubnet).toList();
+            List<String> asked = network.getSpec().getIpam().getConfigsList().stream()
+                    .map(IPAMConfig::getSubnet)
+                    .toList();
             List<String> pools = Objects.requireNonNull(after.cluster()).getDefaultAddressPoolList();
             boolean asAsked = asked.isEmpty()
-                    ? pools.isEmpty() || NetworkRules.overlap(pools.getFirst(), given.getFirst().getSubnet())
+                    ? pools.isEmpty()
+                            || NetworkRules.overlap(
+                                    pools.getFirst(), given.getFirst().getSubnet())
                     : asked.equals(given.stream().map(IPAMConfig::getSubnet).toList());
             if (!asAsked) {
-                throw verdict.broken(RULE, "network " + name + " has subnet " + given.getFirst().getSubnet());
+                throw verdict.broken(
+                        RULE,
+                        "network " + name + " has subnet " + given.getFirst().getSubnet());
             }
         }
     }
@@ -105,14 +123,18 @@ final class AllocationRules {
                         .map(task -> change.after().tasks().get(task.getId()))
                         .anyMatch(task -> task != null
                                 && !Tasks.isTerminal(task)
-                                && task.getNetworksList().stream().anyMatch(each -> each.getNetwork().getId().equals(network.getId())));
+                                && task.getNetworksList().stream()
+                                        .anyMatch(each ->
+                                                each.getNetwork().getId().equals(network.getId())));
     }
 
     private void requireKept(String owner, List<NetworkAttachment> before, List<NetworkAttachment> after) {
         for (NetworkAttachment was : before) {
             for (NetworkAttachment is : after) {
-                if (was.getNetwork().getId().equals(is.getNetwork().getId()) && !was.getAddressesList().equals(is.getAddressesList())) {
-                    throw verdict.broken(STABLE, owner + " had " + was.getAddressesList() + " and has " + is.getAddressesList());
+                if (was.getNetwork().getId().equals(is.getNetwork().getId())
+                        && !was.getAddressesList().equals(is.getAddressesList())) {
+                    throw verdict.broken(
+                            STABLE, owner + " had " + was.getAddressesList() + " and has " + is.getAddressesList());
                 }
             }
         }
@@ -120,11 +142,16 @@ final class AllocationRules {
 
     private void checkReferences(ClusterState state, Service service) {
         TaskSpec task = service.getSpec().getTask();
-        boolean whole = task.getNetworksList().stream().allMatch(each -> state.networks().get(each.getTarget()) != null)
-                && task.getContainer().getSecretsList().stream().allMatch(each -> state.secrets().get(each.getSecretId()) != null)
-                && task.getContainer().getConfigsList().stream().allMatch(each -> state.configs().get(each.getConfigId()) != null);
+        boolean whole = task.getNetworksList().stream()
+                        .allMatch(each -> state.networks().get(each.getTarget()) != null)
+                && task.getContainer().getSecretsList().stream()
+                        .allMatch(each -> state.secrets().get(each.getSecretId()) != null)
+                && task.getContainer().getConfigsList().stream()
+                        .allMatch(each -> state.configs().get(each.getConfigId()) != null);
         if (!whole) {
-            throw verdict.broken("commands do what they say", Tasks.name(service) + " uses a network, secret or config that is gone");
+            throw verdict.broken(
+                    "commands do what they say",
+                    Tasks.name(service) + " uses a network, secret or config that is gone");
         }
     }
 
@@ -137,7 +164,8 @@ final class AllocationRules {
         for (Endpoint.VirtualIP is : service.getEndpoint().getVirtualIpsList()) {
             for (Endpoint.VirtualIP was : earlier.getEndpoint().getVirtualIpsList()) {
                 if (was.getNetworkId().equals(is.getNetworkId()) && !was.equals(is)) {
-                    throw verdict.broken(STABLE, Tasks.name(service) + " had " + was.getAddr() + " and has " + is.getAddr());
+                    throw verdict.broken(
+                            STABLE, Tasks.name(service) + " had " + was.getAddr() + " and has " + is.getAddr());
                 }
             }
         }
@@ -150,10 +178,12 @@ final class AllocationRules {
             int was = earlier.getEndpoint().getSpec().getPortsList().indexOf(asked.get(i));
             boolean kept = was < 0
                     || earlier.getEndpoint().getPorts(was).equals(port)
-                    || ofTasks.stream().anyMatch(endpoint -> endpoint.getPortsList().contains(port));
+                    || ofTasks.stream()
+                            .anyMatch(endpoint -> endpoint.getPortsList().contains(port));
             boolean inRange = (port.getPublishedPort() >= DYNAMIC_FIRST && port.getPublishedPort() <= DYNAMIC_LAST)
                     || earlier.getEndpoint().getPortsList().contains(port)
-                    || ofTasks.stream().anyMatch(endpoint -> endpoint.getPortsList().contains(port));
+                    || ofTasks.stream()
+                            .anyMatch(endpoint -> endpoint.getPortsList().contains(port));
             if (!kept || !inRange) {
                 throw verdict.broken(STABLE, Tasks.name(service) + " is given port " + port.getPublishedPort());
             }
@@ -167,7 +197,8 @@ final class AllocationRules {
             return;
         }
         if (before != null && !Tasks.is(before, TaskState.NEW)) {
-            if (!before.getNetworksList().equals(task.getNetworksList()) || !before.getEndpoint().equals(task.getEndpoint())) {
+            if (!before.getNetworksList().equals(task.getNetworksList())
+                    || !before.getEndpoint().equals(task.getEndpoint())) {
                 throw verdict.broken(STABLE, Invariants.describe(task) + " has other addresses or ports than before");
             }
         } else if (!Tasks.isTerminal(task)) {
@@ -176,7 +207,8 @@ final class AllocationRules {
                     .filter(attachment -> attachment.getAddressesCount() == 1)
                     .forEach(attachment -> has.add(attachment.getNetwork().getId()));
             if (!has.equals(networks(state, task.getSpec(), task.getEndpoint().getSpec()))) {
-                throw verdict.broken(RULE, Invariants.describe(task) + " has an address in " + has + ", which it did not ask for");
+                throw verdict.broken(
+                        RULE, Invariants.describe(task) + " has an address in " + has + ", which it did not ask for");
             }
         }
     }
@@ -185,7 +217,8 @@ final class AllocationRules {
     static Set<String> networks(ClusterState state, TaskSpec task, EndpointSpec endpoint) {
         Set<String> asked = new HashSet<>();
         task.getNetworksList().forEach(each -> asked.add(each.getTarget()));
-        if (endpoint.getPortsList().stream().anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS)) {
+        if (endpoint.getPortsList().stream()
+                .anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS)) {
             state.networks().values().stream()
                     .filter(network -> network.getSpec().getIngress())
                     .forEach(network -> asked.add(network.getId()));
@@ -208,11 +241,14 @@ final class AllocationRules {
         EndpointSpec spec = service.getSpec().getEndpoint();
         Set<String> has = new HashSet<>();
         service.getEndpoint().getVirtualIpsList().forEach(each -> has.add(each.getNetworkId()));
-        Set<String> asked = spec.getMode() == EndpointSpec.ResolutionMode.VIP ? networks(state, service.getSpec().getTask(), spec) : Set.of();
+        Set<String> asked = spec.getMode() == EndpointSpec.ResolutionMode.VIP
+                ? networks(state, service.getSpec().getTask(), spec)
+                : Set.of();
         boolean whole = has.equals(asked) && service.getEndpoint().getSpec().equals(spec);
         return asked.containsAll(has) && (whole || mayWait(state, service, taken))
                 ? null
-                : Tasks.name(service) + " has virtual addresses in " + has + " and asks for " + asked + ", or other ports";
+                : Tasks.name(service) + " has virtual addresses in " + has + " and asks for " + asked
+                        + ", or other ports";
     }
 
     /** Returns a network that has no subnet at rest although there is one for it, or null. */
@@ -229,9 +265,13 @@ final class AllocationRules {
             List<IPAMConfig> asked = network.getSpec().getIpam().getConfigsList();
             boolean blocked = asked.isEmpty()
                     ? cluster.getDefaultAddressPoolList().stream()
-                            .anyMatch(pool -> used.stream().filter(each -> NetworkRules.overlap(pool, each)).count()
+                            .anyMatch(pool -> used.stream()
+                                            .filter(each -> NetworkRules.overlap(pool, each))
+                                            .count()
                                     == 1L << (cluster.getSubnetSize() - NetworkRules.prefix(pool)))
-                    : asked.stream().anyMatch(config -> used.stream().anyMatch(each -> NetworkRules.overlap(each, config.getSubnet())));
+                    : asked.stream()
+                            .anyMatch(config ->
+                                    used.stream().anyMatch(each -> NetworkRules.overlap(each, config.getSubnet())));
             if (!blocked) {
                 return "network " + network.getSpec().getAnnotations().getName() + " has no subnet";
             }

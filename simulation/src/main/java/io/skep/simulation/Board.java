@@ -1,6 +1,5 @@
 package io.skep.simulation;
 
-import java.util.function.Consumer;
 import io.grpc.Attributes;
 import io.skep.agent.AgentCore;
 import io.skep.agent.AgentListener;
@@ -31,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**

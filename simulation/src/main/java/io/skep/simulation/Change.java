@@ -1,20 +1,21 @@
 package io.skep.simulation;
 
-import java.util.ArrayList;
-import java.util.function.BiConsumer;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Event;
-import java.util.HashSet;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import io.skep.wire.Service;
 import java.util.Set;
-import io.skep.wire.Task;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
 /**
  * What one committed entry did to the state.
  *
@@ -44,9 +45,11 @@ record Change(ClusterState before, ClusterState after, Instant at, long term, Ma
                 tasks.computeIfAbsent(service.getId(), id -> new ArrayList<>());
             } else if (event.object() instanceof Task task && seen.add(task.getId())) {
                 OfTask changed = new OfTask(
-                        commit.before().tasks().get(task.getId()), commit.after().tasks().get(task.getId()));
+                        commit.before().tasks().get(task.getId()),
+                        commit.after().tasks().get(task.getId()));
                 if (changed.before() != null || changed.after() != null) {
-                    tasks.computeIfAbsent(task.getServiceId(), id -> new ArrayList<>()).add(changed);
+                    tasks.computeIfAbsent(task.getServiceId(), id -> new ArrayList<>())
+                            .add(changed);
                 }
             }
         }
@@ -56,7 +59,8 @@ record Change(ClusterState before, ClusterState after, Instant at, long term, Ma
 
     /** Shows each service that is concerned, as it is now, with its tasks that changed. */
     void forEachService(BiConsumer<Service, List<OfTask>> visitor) {
-        tasks.forEach((id, changed) -> visitor.accept(Objects.requireNonNull(after.services().get(id)), changed));
+        tasks.forEach((id, changed) ->
+                visitor.accept(Objects.requireNonNull(after.services().get(id)), changed));
     }
 
     /** Returns a service as it was before, or as it is if it is new. */

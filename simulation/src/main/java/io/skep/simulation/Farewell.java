@@ -106,7 +106,8 @@ final class Farewell {
             var _ = world.verdict().broken(RULE, board + " is gone, and the cluster does not know it");
         }
         for (Task task : state().tasksOfNode(Objects.requireNonNull(board.nodeId))) {
-            if (!task.getServiceId().isEmpty() && task.getDesiredStateValue() <= TaskState.RUNNING_VALUE
+            if (!task.getServiceId().isEmpty()
+                    && task.getDesiredStateValue() <= TaskState.RUNNING_VALUE
                     && task.getStatus().getStateValue() <= TaskState.RUNNING_VALUE) {
                 var _ = world.verdict().broken(RULE, board + " is gone, and is still to run task " + task.getId());
             }

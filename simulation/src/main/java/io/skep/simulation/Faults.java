@@ -116,7 +116,8 @@ final class Faults {
                 world.quorum().depose();
             }
             case PARTITION -> {
-                List<Board> side = boards.stream().filter(each -> random.nextBoolean()).toList();
+                List<Board> side =
+                        boards.stream().filter(each -> random.nextBoolean()).toList();
                 say(deed, side + " for " + seconds(duration));
                 for (Board one : side) {
                     for (Board each : boards) {

@@ -37,7 +37,9 @@ final class Goal {
             found = found == null ? service(state, service) : found;
             found = found == null ? world.invariants().slots().missing(state, service) : found;
             found = found == null ? HistoryRules.missing(state, service) : found;
-            found = found == null ? AllocationRules.missing(state, service, world.invariants().taken()) : found;
+            found = found == null
+                    ? AllocationRules.missing(state, service, world.invariants().taken())
+                    : found;
         }
         found = found == null ? AllocationRules.missing(state) : found;
         return found == null ? tasks(state) : found;

@@ -1,16 +1,17 @@
 package io.skep.simulation;
 
-import io.skep.wire.Cluster;
 import io.skep.store.ClusterState;
-import java.util.Comparator;
-import java.time.Instant;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
+import io.skep.wire.Cluster;
 import io.skep.wire.Service;
-import java.util.stream.Stream;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
 /** The rules about the history of a slot: the newest tasks are kept, as many as the limit says, and no more. */
 final class HistoryRules {
     private static final String RULE = "task history as configured";
@@ -21,7 +22,9 @@ final class HistoryRules {
     private static long limit(ClusterState state, Service service) {
         long attempts = service.getSpec().getTask().getRestart().getMaxAttempts();
         Cluster cluster = Objects.requireNonNull(state.cluster());
-        return attempts > 0 ? attempts + 1 : cluster.getSpec().getOrchestration().getTaskHistoryRetentionLimit();
+        return attempts > 0
+                ? attempts + 1
+                : cluster.getSpec().getOrchestration().getTaskHistoryRetentionLimit();
     }
 
     static void check(Verdict verdict, Change change, Service service, List<Change.OfTask> tasks) {
@@ -39,7 +42,8 @@ final class HistoryRules {
         List<Task> before = Tasks.inSlot(change.before(), service, removed);
         List<Task> after = Tasks.inSlot(change.after(), service, removed);
         List<Task> stay = after.stream()
-                .filter(task -> task.getDesiredState() != TaskState.REMOVE && change.before().tasks().get(task.getId()) != null)
+                .filter(task -> task.getDesiredState() != TaskState.REMOVE
+                        && change.before().tasks().get(task.getId()) != null)
                 .toList();
         // Otherwise the task goes with its slot, or is a replacement that a job does not need any more.
         boolean trimmed = !stay.isEmpty()
@@ -57,9 +61,12 @@ final class HistoryRules {
             return "and leaves " + after.size() + " tasks, with a limit of " + limit;
         }
         boolean settled = after.stream().anyMatch(Tasks::isLive)
-                && Stream.concat(before.stream(), after.stream()).noneMatch(task -> task.getDesiredState() == TaskState.READY);
+                && Stream.concat(before.stream(), after.stream())
+                        .noneMatch(task -> task.getDesiredState() == TaskState.READY);
         for (Task task : stay) {
-            if (settled && isPlainHistory(service, task) && Tasks.createdAt(task).isBefore(Tasks.createdAt(removed))) {
+            if (settled
+                    && isPlainHistory(service, task)
+                    && Tasks.createdAt(task).isBefore(Tasks.createdAt(removed))) {
                 return "before the older " + Invariants.describe(task);
             }
         }
@@ -68,7 +75,8 @@ final class HistoryRules {
 
     /** Returns whether a task has ended and tells neither that a job's work is done nor how many restarts are left. */
     private static boolean isPlainHistory(Service service, Task task) {
-        boolean done = Operators.isJob(service) && Tasks.is(task, TaskState.COMPLETE) && Tasks.isOfThisRun(service, task);
+        boolean done =
+                Operators.isJob(service) && Tasks.is(task, TaskState.COMPLETE) && Tasks.isOfThisRun(service, task);
         boolean counted = task.getSpec().getRestart().getMaxAttempts() > 0 && Tasks.endedByItself(task);
         return Tasks.isTerminal(task) && !done && !counted;
     }
@@ -77,17 +85,23 @@ final class HistoryRules {
     static @Nullable String missing(ClusterState state, Service service) {
         long limit = limit(state, service);
         for (List<Task> slot : Tasks.slots(state, service).values()) {
-            Instant newest = slot.stream().map(Tasks::createdAt).max(Comparator.naturalOrder()).orElseThrow();
+            Instant newest = slot.stream()
+                    .map(Tasks::createdAt)
+                    .max(Comparator.naturalOrder())
+                    .orElseThrow();
             // The newest may tell that an update failed, and one more that the slot must not be restarted.
             long spare = slot.stream()
-                            .filter(task -> isPlainHistory(service, task) && Tasks.createdAt(task).isBefore(newest))
+                            .filter(task -> isPlainHistory(service, task)
+                                    && Tasks.createdAt(task).isBefore(newest))
                             .count()
                     - (slot.stream().anyMatch(Tasks::isLive) ? 0 : 1);
             if (limit >= 0 && slot.size() > limit && spare > 0) {
-                return "the slot of " + Invariants.describe(slot.getFirst()) + " has " + slot.size() + " tasks, with a limit of " + limit;
+                return "the slot of " + Invariants.describe(slot.getFirst()) + " has " + slot.size()
+                        + " tasks, with a limit of " + limit;
             }
             for (Task task : slot) {
-                if (task.getDesiredState() == TaskState.REMOVE && (Tasks.isTerminal(task) || task.getNodeId().isEmpty())) {
+                if (task.getDesiredState() == TaskState.REMOVE
+                        && (Tasks.isTerminal(task) || task.getNodeId().isEmpty())) {
                     return Invariants.describe(task) + " is not removed";
                 }
             }

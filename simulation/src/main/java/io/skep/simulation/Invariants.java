@@ -9,18 +9,15 @@ import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.wire.AssignmentChange;
 import io.skep.wire.AssignmentsMessage;
-
 import io.skep.wire.ConfigReference;
 import io.skep.wire.Endpoint;
 import io.skep.wire.LogEntry;
-
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
-
 import io.skep.wire.ResourceReference;
 import io.skep.wire.SecretReference;
 import io.skep.wire.Service;
@@ -47,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Invariants {
     private static final String HISTORY = "one history";
-    
+
     private static final String ORDER = "reads see all writes before them";
     private static final String BACKWARD = "task states never go back";
     private static final String SLOTS = "tasks of a slot";
@@ -55,7 +52,6 @@ final class Invariants {
     private static final String OWNERS = "one owner";
     private static final String SECRETS = "secrets where needed";
 
-    
     private static final int PATIENCE_SECONDS = 59;
 
     private record Running(Task task, String nodeId) {}
@@ -166,14 +162,21 @@ final class Invariants {
         time.note(entry.hashCode());
         state = commit.after();
         states.put(state.version(), state);
-        trace.say("commit", manager, () -> "entry " + index + " version " + commit.after().version() + ": " + describe(commit));
+        trace.say(
+                "commit",
+                manager,
+                () -> "entry " + index + " version " + commit.after().version() + ": " + describe(commit));
         LogEntry logged = parse(entry);
         Change change = Change.of(commit, Tasks.instant(logged.getAt()), termOfEntry.applyAsLong(index));
         callers.committed(logged, commit);
         requests.committed(logged, change);
         checkEvents(commit);
         allocations.check(change);
-        spread.check(change, commit.events().stream().allMatch(event -> event.after() != null && (!(event.after() instanceof Task task) || Tasks.isLive(task))));
+        spread.check(
+                change,
+                commit.events().stream()
+                        .allMatch(event -> event.after() != null
+                                && (!(event.after() instanceof Task task) || Tasks.isLive(task))));
         change.forEachService((service, tasks) -> {
             slots.check(change, service, tasks);
             updates.check(change, service, tasks);
@@ -220,11 +223,15 @@ final class Invariants {
             byService.getOrDefault(task.getServiceId(), new HashSet<>()).add(task);
             byNode.getOrDefault(task.getNodeId(), new HashSet<>()).add(task);
         }
-        boolean right = byService.entrySet().stream().allMatch(each -> each.getValue().equals(new HashSet<>(found.tasksOfService(each.getKey()))))
-                && byNode.entrySet().stream().allMatch(each -> each.getValue().equals(new HashSet<>(found.tasksOfNode(each.getKey()))))
-                && found.services().values().stream().allMatch(service -> service.equals(found.services().byName(Tasks.name(service))));
+        boolean right = byService.entrySet().stream()
+                        .allMatch(each -> each.getValue().equals(new HashSet<>(found.tasksOfService(each.getKey()))))
+                && byNode.entrySet().stream()
+                        .allMatch(each -> each.getValue().equals(new HashSet<>(found.tasksOfNode(each.getKey()))))
+                && found.services().values().stream()
+                        .allMatch(service -> service.equals(found.services().byName(Tasks.name(service))));
         if (!right) {
-            throw verdict.broken(HISTORY, manager + " has an index that differs from its table in version " + found.version());
+            throw verdict.broken(
+                    HISTORY, manager + " has an index that differs from its table in version " + found.version());
         }
     }
 
@@ -370,7 +377,9 @@ final class Invariants {
             if (before.getServiceId().isEmpty()) {
                 // A container that was detached gives up its address at once.
                 outOfSight.add(event.id());
-            } else if (running.containsKey(event.id()) && !outOfSight.contains(event.id()) && state.nodes().get(before.getNodeId()) != null) {
+            } else if (running.containsKey(event.id())
+                    && !outOfSight.contains(event.id())
+                    && state.nodes().get(before.getNodeId()) != null) {
                 throw verdict.broken(BACKWARD, "task " + event.id() + " is removed while its container runs");
             }
             return;
@@ -792,7 +801,8 @@ final class Invariants {
         return "task " + shortened(task.getId()) + " of "
                 + task.getServiceAnnotations().getName() + "." + task.getSlot()
                 + (task.getNodeId().isEmpty() ? "" : " on " + task.getNodeId()) + " "
-                + task.getStatus().getState() + " wanted " + task.getDesiredState() + " v" + task.getSpecVersion().getIndex();
+                + task.getStatus().getState() + " wanted " + task.getDesiredState() + " v"
+                + task.getSpecVersion().getIndex();
     }
 
     private static String describe(Commit commit) {
@@ -808,7 +818,8 @@ final class Invariants {
                 case Task task -> describe(task);
                 case Service service ->
                     "service " + service.getSpec().getAnnotations().getName() + " "
-                            + service.getUpdateStatus().getState() + " v" + service.getSpecVersion().getIndex();
+                            + service.getUpdateStatus().getState() + " v"
+                            + service.getSpecVersion().getIndex();
                 case Node node ->
                     "node " + node.getId() + " " + node.getStatus().getState() + " "
                             + node.getSpec().getAvailability() + " " + node.getRole()

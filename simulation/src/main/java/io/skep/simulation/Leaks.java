@@ -1,10 +1,10 @@
 package io.skep.simulation;
 
-import io.skep.wire.Task;
 import io.skep.control.ControlLoop;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Transaction;
+import io.skep.wire.Task;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.time.Instant;

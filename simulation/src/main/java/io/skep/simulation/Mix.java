@@ -32,16 +32,17 @@ import static io.skep.simulation.Deed.Kind.SCALE_SERVICE;
 import static io.skep.simulation.Deed.Kind.SET_AVAILABILITY;
 import static io.skep.simulation.Deed.Kind.UPDATE_SERVICE;
 
-import java.util.SplittableRandom;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SplittableRandom;
+
 /**
- * What one run is made of (swarm testing). With one distribution for all seeds every run has a little of everything, and
- * no feature is used hard. So each seed picks a focus, leaves out many kinds of operations and faults altogether, and
- * makes each feature of services and nodes absent, rare or common.
+ * What one run is made of (swarm testing). With one distribution for all seeds every run has a little of everything,
+ * and no feature is used hard. So each seed picks a focus, leaves out many kinds of operations and faults altogether,
+ * and makes each feature of services and nodes absent, rare or common.
  */
 final class Mix {
     /** The one distribution of plans that are not varied; their traces stay as they were recorded. */
@@ -161,7 +162,8 @@ final class Mix {
     }
 
     Deed.Kind nextKind(Random random) {
-        int point = random.nextInt(weights.values().stream().mapToInt(Integer::intValue).sum());
+        int point = random.nextInt(
+                weights.values().stream().mapToInt(Integer::intValue).sum());
         for (Map.Entry<Deed.Kind, Integer> each : weights.entrySet()) {
             point -= each.getValue();
             if (point < 0) {

@@ -1,28 +1,28 @@
 package io.skep.simulation;
 
 import io.skep.agent.AgentCore;
+import io.skep.control.ControlLoop;
+import io.skep.manager.ControlPlane;
+import io.skep.simulation.World.Result;
+import io.skep.store.Store;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.function.Consumer;
-import io.skep.control.ControlLoop;
-import io.skep.manager.ControlPlane;
-import java.nio.file.Files;
-import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.nio.file.Path;
-import java.io.PrintStream;
 import java.util.Random;
-import java.nio.charset.StandardCharsets;
-import io.skep.store.Store;
 import java.util.TreeMap;
-import io.skep.simulation.World.Result;
-import java.net.URISyntaxException;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -36,7 +36,8 @@ import java.util.stream.Stream;
  */
 final class MutationTesting {
     /** One class of each module that is mutated. */
-    private static final List<Class<?>> MODULES = List.of(Store.class, ControlLoop.class, ControlPlane.class, AgentCore.class);
+    private static final List<Class<?>> MODULES =
+            List.of(Store.class, ControlLoop.class, ControlPlane.class, AgentCore.class);
 
     private static final String LIST = "mutants.txt";
 
@@ -54,6 +55,7 @@ final class MutationTesting {
      */
     record Settings(int sample, long start, int seeds, int tries, String only) {}
 
+    @SuppressWarnings("ArrayRecordComponent") // Never compared, and tens of thousands of counts for each seed.
     private record Baseline(Plan plan, long fingerprint, int[] reached, long steps) {}
 
     private final PrintStream out;
@@ -68,7 +70,8 @@ final class MutationTesting {
     }
 
     /** Mutates the classes, tries the mutants in another JVM, and returns its exit status. */
-    static int run(Planting planting, Settings settings, Consumer<String> out) throws IOException, InterruptedException {
+    static int run(Planting planting, Settings settings, Consumer<String> out)
+            throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory("skep-mutants");
         try {
             Mutator mutator = new Mutator();
@@ -79,7 +82,13 @@ final class MutationTesting {
             Process process = planting.java(
                             folder,
                             MutationTesting.class,
-                            Stream.of(folder.resolve(LIST), settings.sample(), settings.start(), settings.seeds(), settings.tries(), settings.only())
+                            Stream.of(
+                                            folder.resolve(LIST),
+                                            settings.sample(),
+                                            settings.start(),
+                                            settings.seeds(),
+                                            settings.tries(),
+                                            settings.only())
                                     .map(String::valueOf)
                                     .toList())
                     .redirectErrorStream(true)
@@ -94,14 +103,18 @@ final class MutationTesting {
     private static void mutate(Mutator mutator, Class<?> module, Path into) throws IOException {
         Path location;
         try {
-            location = Path.of(module.getProtectionDomain().getCodeSource().getLocation().toURI());
+            location = Path.of(
+                    module.getProtectionDomain().getCodeSource().getLocation().toURI());
         } catch (URISyntaxException e) {
             throw new IOException(e);
         }
         try (FileSystem jar = Files.isDirectory(location) ? null : FileSystems.newFileSystem(location)) {
             Path root = jar == null ? location : jar.getPath("/");
-            try (Stream<Path> files = Files.walk(root.resolve(module.getPackageName().replace('.', '/')))) {
-                for (Path file : files.filter(each -> each.toString().endsWith(".class")).sorted().toList()) {
+            try (Stream<Path> files =
+                    Files.walk(root.resolve(module.getPackageName().replace('.', '/')))) {
+                for (Path file : files.filter(each -> each.toString().endsWith(".class"))
+                        .sorted()
+                        .toList()) {
                     Path target = into.resolve(root.relativize(file).toString());
                     Files.createDirectories(target.getParent());
                     Files.write(target, mutator.mutate(Files.readAllBytes(file)));
@@ -113,7 +126,11 @@ final class MutationTesting {
     /** The JVM with the mutated classes. */
     public static void main(String[] arguments) throws IOException {
         Settings settings = new Settings(
-                Integer.parseInt(arguments[1]), Long.parseLong(arguments[2]), Integer.parseInt(arguments[3]), Integer.parseInt(arguments[4]), arguments[5]);
+                Integer.parseInt(arguments[1]),
+                Long.parseLong(arguments[2]),
+                Integer.parseInt(arguments[3]),
+                Integer.parseInt(arguments[4]),
+                arguments[5]);
         new MutationTesting(System.out, settings, Files.readAllLines(Path.of(arguments[0]))).run();
     }
 
@@ -123,9 +140,14 @@ final class MutationTesting {
             int[] reached = MutantSwitch.begin(mutants.size(), MutantSwitch.NONE, Long.MAX_VALUE);
             Result result = World.run(plan, null);
             if (result.violation() == null) {
-                baselines.add(new Baseline(plan, result.fingerprint(), reached, Arrays.stream(reached).asLongStream().sum()));
+                baselines.add(new Baseline(
+                        plan,
+                        result.fingerprint(),
+                        reached,
+                        Arrays.stream(reached).asLongStream().sum()));
             } else {
-                out.println("seed " + plan.seed() + " fails without a mutant, and is left out: " + Simulate.describe(result));
+                out.println("seed " + plan.seed() + " fails without a mutant, and is left out: "
+                        + Simulate.describe(result));
             }
         }
         List<Integer> reached = draw();
@@ -143,15 +165,18 @@ final class MutationTesting {
         Pattern only = Pattern.compile(settings.only());
         List<Integer> reached = new ArrayList<>();
         Map<String, int[]> byModule = new TreeMap<>();
-        IntStream.range(0, mutants.size()).filter(mutant -> only.matcher(mutants.get(mutant)).find()).forEach(mutant -> {
-            int[] counts = byModule.computeIfAbsent(mutants.get(mutant).split("/", 2)[0], module -> new int[2]);
-            counts[1]++;
-            if (baselines.stream().anyMatch(each -> each.reached()[mutant] > 0)) {
-                counts[0]++;
-                reached.add(mutant);
-            }
-        });
-        byModule.forEach((module, counts) -> out.println(module + ": " + counts[0] + " of " + counts[1] + " mutants are reached"));
+        IntStream.range(0, mutants.size())
+                .filter(mutant -> only.matcher(mutants.get(mutant)).find())
+                .forEach(mutant -> {
+                    int[] counts = byModule.computeIfAbsent(mutants.get(mutant).split("/", 2)[0], module -> new int[2]);
+                    counts[1]++;
+                    if (baselines.stream().anyMatch(each -> each.reached()[mutant] > 0)) {
+                        counts[0]++;
+                        reached.add(mutant);
+                    }
+                });
+        byModule.forEach((module, counts) ->
+                out.println(module + ": " + counts[0] + " of " + counts[1] + " mutants are reached"));
         Collections.shuffle(reached, new Random(settings.start()));
         return reached;
     }

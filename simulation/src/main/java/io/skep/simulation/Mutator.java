@@ -1,7 +1,5 @@
 package io.skep.simulation;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassHierarchyResolver;
 import java.lang.classfile.ClassModel;
@@ -20,6 +18,8 @@ import java.lang.classfile.instruction.StackInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Compiles all mutants of a class into it at once, each behind the {@link MutantSwitch} (mutant schemata), so that one
@@ -30,8 +30,8 @@ final class Mutator {
     private static final MethodTypeDesc RUNS = MethodTypeDesc.of(ConstantDescs.CD_boolean, ConstantDescs.CD_int);
     private static final MethodTypeDesc JUMPS = RUNS.insertParameterTypes(0, ConstantDescs.CD_boolean);
 
-    private final ClassFile classFile = ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(
-            ClassHierarchyResolver.defaultResolver()
+    private final ClassFile classFile =
+            ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(ClassHierarchyResolver.defaultResolver()
                     .orElse(ClassHierarchyResolver.ofResourceParsing(Mutator.class.getClassLoader()))
                     .cached()));
 
@@ -66,18 +66,26 @@ final class Mutator {
         int conditions = 0;
         for (int i = 0; i < code.size(); i++) {
             CodeElement element = code.get(i);
-            boolean dropsResult = i + 1 < code.size() && code.get(i + 1) instanceof StackInstruction next
+            boolean dropsResult = i + 1 < code.size()
+                    && code.get(i + 1) instanceof StackInstruction next
                     && (next.opcode() == Opcode.POP || next.opcode() == Opcode.POP2);
             if (element instanceof LineNumber line) {
                 place = source + ":" + line.line();
                 conditions = 0;
             }
-            if (element instanceof BranchInstruction jump && jump.opcode() != Opcode.GOTO && jump.opcode() != Opcode.GOTO_W) {
+            if (element instanceof BranchInstruction jump
+                    && jump.opcode() != Opcode.GOTO
+                    && jump.opcode() != Opcode.GOTO_W) {
                 force(out, jump, place + " condition " + ++conditions);
             } else if (element instanceof InvokeInstruction call && isStatement(call, dropsResult)) {
                 leaveOut(out, call, place + " without the call of " + call.name());
             } else if (element instanceof FieldInstruction field && field.opcode() == Opcode.PUTFIELD && !constructs) {
-                leaveOut(out, field, List.of(ConstantDescs.CD_Object, field.typeSymbol()), ConstantDescs.CD_void, place + " without the assignment of " + field.name());
+                leaveOut(
+                        out,
+                        field,
+                        List.of(ConstantDescs.CD_Object, field.typeSymbol()),
+                        ConstantDescs.CD_void,
+                        place + " without the assignment of " + field.name());
             } else {
                 out.with(element);
             }
@@ -94,7 +102,12 @@ final class Mutator {
     private void force(CodeBuilder out, BranchInstruction jump, String what) {
         Label taken = out.newLabel();
         Label decided = out.newLabel();
-        out.branch(jump.opcode(), taken).iconst_0().goto_(decided).labelBinding(taken).iconst_1().labelBinding(decided);
+        out.branch(jump.opcode(), taken)
+                .iconst_0()
+                .goto_(decided)
+                .labelBinding(taken)
+                .iconst_1()
+                .labelBinding(decided);
         out.loadConstant(mutants.size()).invokestatic(SWITCH, "jumps", JUMPS).ifne(jump.target());
         mutants.add(what + " always jumps");
         mutants.add(what + " never jumps");
@@ -108,7 +121,8 @@ final class Mutator {
         leaveOut(out, call, operands, call.typeSymbol().returnType(), what);
     }
 
-    private void leaveOut(CodeBuilder out, CodeElement instruction, List<ClassDesc> operands, ClassDesc result, String what) {
+    private void leaveOut(
+            CodeBuilder out, CodeElement instruction, List<ClassDesc> operands, ClassDesc result, String what) {
         out.loadConstant(mutants.size()).invokestatic(SWITCH, "runs", RUNS);
         mutants.add(what);
         out.ifThenElse(runs -> runs.with(instruction), skips -> {

@@ -1,12 +1,10 @@
 package io.skep.simulation;
 
-import java.util.stream.IntStream;
 import io.skep.store.ClusterState;
 import io.skep.wire.Endpoint;
 import io.skep.wire.IPAMConfig;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
-
 import io.skep.wire.Node;
 import io.skep.wire.PortConfig;
 import io.skep.wire.PortConfig.PublishMode;
@@ -33,8 +31,6 @@ final class NetworkRules {
     private static final String RULE = "addresses and ports as asked";
     private static final int IPV4_BITS = 32;
 
-    
-
     /** A subnet, and the range of it from which addresses are given. */
     private record Subnet(int first, int size, int rangeFirst, int rangeSize, int gateway) {
         static Subnet of(IPAMConfig config) {
@@ -50,11 +46,17 @@ final class NetworkRules {
         /** Returns whether a container may have the address. */
         boolean gives(int address) {
             int offset = address - first;
-            return offset > 0 && offset < size - 1 && address != gateway && address - rangeFirst >= 0 && address - rangeFirst < rangeSize;
+            return offset > 0
+                    && offset < size - 1
+                    && address != gateway
+                    && address - rangeFirst >= 0
+                    && address - rangeFirst < rangeSize;
         }
 
         long capacity() {
-            return IntStream.range(0, rangeSize).filter(i -> gives(rangeFirst + i)).count();
+            return IntStream.range(0, rangeSize)
+                    .filter(i -> gives(rangeFirst + i))
+                    .count();
         }
     }
 
@@ -176,7 +178,7 @@ final class NetworkRules {
     static @Nullable String missing(ClusterState state, Service service, List<Task> running) {
         String name = service.getSpec().getAnnotations().getName();
         Endpoint endpoint = service.getEndpoint();
-        
+
         for (Task task : running) {
             if (!task.getEndpoint().getPortsList().equals(endpoint.getPortsList())
                     || !task.getEndpoint().getVirtualIpsList().equals(endpoint.getVirtualIpsList())) {
@@ -187,7 +189,8 @@ final class NetworkRules {
             }
             Set<String> has = new HashSet<>();
             task.getNetworksList().forEach(each -> has.add(each.getNetwork().getId()));
-            Set<String> asked = AllocationRules.networks(state, service.getSpec().getTask(), service.getSpec().getEndpoint());
+            Set<String> asked = AllocationRules.networks(
+                    state, service.getSpec().getTask(), service.getSpec().getEndpoint());
             if (!has.equals(asked)) {
                 return "task " + task.getId() + " of " + name + " is in networks " + has + " and not in " + asked;
             }

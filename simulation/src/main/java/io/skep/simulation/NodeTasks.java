@@ -1,7 +1,8 @@
 package io.skep.simulation;
 
-import java.util.Collection;
 import io.skep.agent.TaskRunner;
+import java.util.Collection;
+
 /** What runs the tasks of a simulated node during one life of its daemon, with what the rules ask of it. */
 interface NodeTasks extends TaskRunner {
     /** Returns the ids of the tasks of which anything is on the node. */

@@ -1,32 +1,25 @@
 package io.skep.simulation;
 
-import io.skep.wire.AttachNetwork;
-import io.skep.wire.AttachNetworkRequest;
-import io.skep.wire.DetachNetwork;
-import io.skep.wire.DetachNetworkRequest;
-import io.skep.wire.NetworkAttachmentConfig;
-import io.skep.wire.Task;
-import io.skep.wire.AccessRule;
-import io.skep.wire.UpdateAccess;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import io.skep.control.CommandException;
 import io.skep.control.Permissions;
 import io.skep.control.access.Rights;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
-import io.skep.wire.Cluster;
+import io.skep.wire.AccessRule;
 import io.skep.wire.AttachNetwork;
 import io.skep.wire.AttachNetworkRequest;
-import io.skep.wire.DetachNetwork;
-import io.skep.wire.DetachNetworkRequest;
+import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.Config;
 import io.skep.wire.ConfigSpec;
 import io.skep.wire.CreateConfigRequest;
 import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.DetachNetwork;
+import io.skep.wire.DetachNetworkRequest;
 import io.skep.wire.Network;
+import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
@@ -41,9 +34,12 @@ import io.skep.wire.Secret;
 import io.skep.wire.SecretSpec;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateClusterRequest;
 import io.skep.wire.UpdateNodeRequest;
 import io.skep.wire.UpdateServiceRequest;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -94,8 +90,8 @@ final class Operators {
 
     Operators(World world, Mix mix) {
         this.world = world;
- this.wishes = new Wishes(mix.images);
- this.variations = new Variations(mix);
+        this.wishes = new Wishes(mix.images);
+        this.variations = new Variations(mix);
     }
 
     int acknowledged() {
@@ -182,12 +178,14 @@ final class Operators {
             if (manager.consensus == world.quorum().leader()) {
                 world.trace().say("asks", manager.name(), () -> FLOOD_REQUESTS + " requests");
                 Command.Builder command = Command.newBuilder()
-                        .setUpdateAccess(UpdateAccess.newBuilder().setGrant(AccessRule.newBuilder()
-                                .setSubject("nobody")
-                                .setRole(AccessRule.Role.VIEWER)));
+                        .setUpdateAccess(UpdateAccess.newBuilder()
+                                .setGrant(AccessRule.newBuilder()
+                                        .setSubject("nobody")
+                                        .setRole(AccessRule.Role.VIEWER)));
                 manager.process.run(() -> {
                     for (int i = 0; i < FLOOD_REQUESTS; i++) {
-                        var _ = manager.plane.execute(command.setRequestId("flood" + i).build());
+                        var _ = manager.plane.execute(
+                                command.setRequestId("flood" + i).build());
                     }
                 });
             }
@@ -242,7 +240,11 @@ final class Operators {
                                         manager.name(),
                                         () -> command.getRequestId() + " in version " + executed.version());
                         world.invariants().requests().acknowledged(manager.name(), command.getRequestId(), executed);
- world.invariants().acknowledged(manager.name(), executed.version(), manager.store.state().version());
+                        world.invariants()
+                                .acknowledged(
+                                        manager.name(),
+                                        executed.version(),
+                                        manager.store.state().version());
                         then.run();
                     } else {
                         failed(
@@ -439,7 +441,8 @@ final class Operators {
                                 .setNodeId(node.getId())
                                 .setRequest(AttachNetworkRequest.newBuilder()
                                         .setContainerId("container")
-                                        .setConfig(NetworkAttachmentConfig.newBuilder().setTarget(network.getId()))));
+                                        .setConfig(NetworkAttachmentConfig.newBuilder()
+                                                .setTarget(network.getId()))));
             }
             case DETACH -> {
                 Task task = Wishes.pick(attachments(state), random);
@@ -467,7 +470,9 @@ final class Operators {
     }
 
     private static List<Task> attachments(ClusterState state) {
-        return Wishes.sorted(state, Kind.TASK).stream().filter(task -> task.getSpec().hasAttachment()).toList();
+        return Wishes.sorted(state, Kind.TASK).stream()
+                .filter(task -> task.getSpec().hasAttachment())
+                .toList();
     }
 
     static boolean isJob(Service service) {

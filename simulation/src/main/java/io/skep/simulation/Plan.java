@@ -62,7 +62,8 @@ record Plan(
         }
         for (int i = 0; i < count; i++) {
             at = mix.has(Mix.Feature.BURSTS, random)
-                    ? Math.min(at + random.nextLong(BURST_NANOS[random.nextInt(BURST_NANOS.length)]), BEGIN_NANOS + length)
+                    ? Math.min(
+                            at + random.nextLong(BURST_NANOS[random.nextInt(BURST_NANOS.length)]), BEGIN_NANOS + length)
                     : BEGIN_NANOS + random.nextLong(length);
             deeds.add(new Deed(at, mix.nextKind(random), random.nextLong()));
         }
@@ -98,7 +99,16 @@ record Plan(
     /** Returns the plan as text, which {@link #parse} reads. */
     String text() {
         StringBuilder text = new StringBuilder();
-        text.append("%d %d %d %d %d %b %d%s%n".formatted(seed, managers, workers, heartbeatSeconds, snapshotEntries, serialised, faultsEndNanos, varied ? " varied" : ""));
+        text.append("%d %d %d %d %d %b %d%s%n"
+                .formatted(
+                        seed,
+                        managers,
+                        workers,
+                        heartbeatSeconds,
+                        snapshotEntries,
+                        serialised,
+                        faultsEndNanos,
+                        varied ? " varied" : ""));
         for (Deed deed : deeds) {
             text.append("%d %s %d%n".formatted(deed.atNanos(), deed.kind(), deed.seed()));
         }
@@ -121,11 +131,12 @@ record Plan(
                 Integer.parseInt(first[4]),
                 Boolean.parseBoolean(first[5]),
                 Long.parseLong(first[6]),
- first.length > 7 && first[7].equals("varied"),
+                first.length > 7 && first[7].equals("varied"),
                 deeds);
     }
 
     Plan with(List<Deed> others) {
-        return new Plan(seed, managers, workers, heartbeatSeconds, snapshotEntries, serialised, faultsEndNanos, varied, others);
+        return new Plan(
+                seed, managers, workers, heartbeatSeconds, snapshotEntries, serialised, faultsEndNanos, varied, others);
     }
 }

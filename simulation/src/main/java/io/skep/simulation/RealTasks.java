@@ -1,36 +1,36 @@
 package io.skep.simulation;
 
 import io.skep.agent.ClusterNetworking;
-import java.util.Collection;
-import io.skep.wire.Config;
-import java.util.function.Consumer;
 import io.skep.agent.Controller;
+import io.skep.agent.Executor;
+import io.skep.agent.LogSink;
+import io.skep.agent.ManagerDoor;
+import io.skep.agent.NetworkPlaces;
+import io.skep.agent.NodeAddresses;
+import io.skep.agent.StatusReporter;
+import io.skep.agent.TaskManager;
+import io.skep.agent.TaskStore;
+import io.skep.simulation.SimulatedEngine.Container;
+import io.skep.wire.Config;
+import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.Peer;
+import io.skep.wire.PluginDescription;
+import io.skep.wire.Secret;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import io.skep.agent.LogSink;
-import io.skep.wire.LogSubscriptionOptions;
-import io.skep.agent.ManagerDoor;
 import java.util.Map;
-import io.skep.agent.NetworkPlaces;
-import io.skep.agent.NodeAddresses;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import io.skep.wire.Peer;
-import io.skep.wire.PluginDescription;
 import java.util.Random;
-import java.util.concurrent.ScheduledExecutorService;
-import io.skep.wire.Secret;
 import java.util.Set;
-import io.skep.agent.StatusReporter;
-import io.skep.wire.Task;
-import io.skep.agent.TaskManager;
-import io.skep.wire.TaskState;
-import io.skep.wire.TaskStatus;
-import io.skep.agent.TaskStore;
 import java.util.TreeSet;
-import io.skep.agent.Executor;
-import io.skep.simulation.SimulatedEngine.Container;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The real {@link TaskManager} during one life of a daemon, on a {@link SimulatedEngine}. Whatever it loads, stores and
@@ -91,7 +91,8 @@ final class RealTasks implements NodeTasks {
             TaskStatus stored = engine.stored.get(each.task.getId());
             // One that is starting may wait for its secrets.
             require(
-                    controllers.containsKey(each.task.getId()) || (stored != null && stored.getState() == TaskState.STARTING),
+                    controllers.containsKey(each.task.getId())
+                            || (stored != null && stored.getState() == TaskState.STARTING),
                     "did not recover running task " + each.task.getId());
         }
     }
@@ -113,7 +114,9 @@ final class RealTasks implements NodeTasks {
         witness.assigned(task);
         assigned.put(task.getId(), task);
         manager.assign(task, (taskId, status) -> {
-            require(status.equals(engine.stored.get(taskId)), "reports a status of " + taskId + " that it has not stored");
+            require(
+                    status.equals(engine.stored.get(taskId)),
+                    "reports a status of " + taskId + " that it has not stored");
             reporter.report(taskId, status);
         });
     }
@@ -160,7 +163,9 @@ final class RealTasks implements NodeTasks {
         SimulatedController controller = controllers.get(taskId);
         Task task = assigned.get(taskId);
         if (task != null && status.getErr().endsWith("was not sent to this node")) {
-            Invariants.used(task).stream().filter(id -> !dependencies.contains(id)).forEach(id -> witness.misses(task, id));
+            Invariants.used(task).stream()
+                    .filter(id -> !dependencies.contains(id))
+                    .forEach(id -> witness.misses(task, id));
             require(!dependencies.containsAll(Invariants.used(task)), says + " for want of a secret that is there");
             require(!runs, says + ", and it runs");
             return;
@@ -258,7 +263,8 @@ final class RealTasks implements NodeTasks {
 
         @Override
         public Controller controller(Task task) {
-            SimulatedController made = new SimulatedController(world, engine, process, random, task, () -> dependencies);
+            SimulatedController made =
+                    new SimulatedController(world, engine, process, random, task, () -> dependencies);
             controllers.put(task.getId(), made);
             return made;
         }

@@ -1,26 +1,26 @@
 package io.skep.simulation;
 
-import java.util.ArrayList;
-import io.skep.wire.Cluster;
+import io.skep.manager.Executed;
 import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
-import java.util.HashMap;
-import java.util.HashSet;
-import io.skep.store.Kind;
-import java.util.LinkedHashMap;
-import java.util.List;
 import io.skep.wire.LogEntry;
 import io.skep.wire.LogTransaction;
-import java.util.Map;
 import io.skep.wire.Node;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import io.skep.wire.RequestOutcome;
 import io.skep.wire.Service;
-import java.util.Set;
 import io.skep.wire.UpdateServiceRequest;
-import io.skep.manager.Executed;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The rules about commands: each is carried out once, as it was asked, and its answer is remembered. */
 final class RequestRules {
@@ -59,7 +59,8 @@ final class RequestRules {
                 note(outcome, change.after().version());
                 Command command = asked.get(outcome.getRequestId());
                 if (command != null) {
-                    byObject.computeIfAbsent(idOf(outcome.getResult()), id -> new ArrayList<>()).add(command);
+                    byObject.computeIfAbsent(idOf(outcome.getResult()), id -> new ArrayList<>())
+                            .add(command);
                 }
             }
         }
@@ -79,7 +80,9 @@ final class RequestRules {
         Answered before = byId.put(id, now);
         if (before != null && now.number() - before.number() <= REMEMBERED) {
             throw verdict.broken(
-                    RULE, "request " + id + " was carried out in version " + before.version() + " and again in version " + version);
+                    RULE,
+                    "request " + id + " was carried out in version " + before.version() + " and again in version "
+                            + version);
         }
         inOrder.add(now);
         if (inOrder.size() > REMEMBERED) {
@@ -107,7 +110,9 @@ final class RequestRules {
         Command last = commands.getLast();
         if (updates > 1 || !(commands.size() == 1 ? hasEffect(change, id, last) : isGone(change.after(), id, last))) {
             throw verdict.broken(
-                    EFFECT, "request " + last.getRequestId() + " (" + last.getKindCase() + ") was stale, or has another effect");
+                    EFFECT,
+                    "request " + last.getRequestId() + " (" + last.getKindCase()
+                            + ") was stale, or has another effect");
         }
     }
 
@@ -117,22 +122,30 @@ final class RequestRules {
         return switch (command.getKindCase()) {
             case CREATE_SERVICE -> {
                 Service made = after.services().get(id);
-                yield made != null && made.getSpec().equals(command.getCreateService().getSpec());
+                yield made != null
+                        && made.getSpec().equals(command.getCreateService().getSpec());
             }
-            case UPDATE_SERVICE -> isUpdated(before.services().get(id), after.services().get(id), command.getUpdateService());
+            case UPDATE_SERVICE ->
+                isUpdated(before.services().get(id), after.services().get(id), command.getUpdateService());
             case UPDATE_NODE -> {
                 Node was = before.nodes().get(id);
                 Node is = after.nodes().get(id);
                 yield was != null
                         && is != null
-                        && was.getMeta().getVersion().equals(command.getUpdateNode().getNodeVersion())
+                        && was.getMeta()
+                                .getVersion()
+                                .equals(command.getUpdateNode().getNodeVersion())
                         && is.getSpec().equals(command.getUpdateNode().getSpec());
             }
             case UPDATE_CLUSTER -> {
                 Cluster was = Objects.requireNonNull(before.cluster());
                 Cluster is = Objects.requireNonNull(after.cluster());
-                yield was.getMeta().getVersion().equals(command.getUpdateCluster().getClusterVersion())
-                        && is.getSpec().getOrchestration().equals(command.getUpdateCluster().getSpec().getOrchestration());
+                yield was.getMeta()
+                                .getVersion()
+                                .equals(command.getUpdateCluster().getClusterVersion())
+                        && is.getSpec()
+                                .getOrchestration()
+                                .equals(command.getUpdateCluster().getSpec().getOrchestration());
             }
             case CREATE_NETWORK -> after.networks().get(id) != null;
             case CREATE_SECRET -> after.secrets().get(id) != null;
@@ -189,14 +202,18 @@ final class RequestRules {
         Answered known = byId.get(requestId);
         if (known == null) {
             throw verdict.broken(
-                    RULE, manager + " acknowledged request " + requestId + " of version " + executed.version() + ", which is not committed");
+                    RULE,
+                    manager + " acknowledged request " + requestId + " of version " + executed.version()
+                            + ", which is not committed");
         }
         if (forgotten.contains(requestId)) {
             return;
         }
         if (known.version() > executed.version()) {
             throw verdict.broken(
-                    RULE, manager + " said version " + executed.version() + " holds request " + requestId + ", but it is " + known.version());
+                    RULE,
+                    manager + " said version " + executed.version() + " holds request " + requestId + ", but it is "
+                            + known.version());
         }
         if (!idOf(known.result()).equals(idOf(executed.result()))) {
             throw verdict.broken(RULE, manager + " gave another answer to request " + requestId + " than is committed");
@@ -208,7 +225,9 @@ final class RequestRules {
         Answered known = byId.get(requestId);
         if (known != null && !forgotten.contains(requestId)) {
             throw verdict.broken(
-                    RULE, manager + " refused request " + requestId + ", which was carried out in version " + known.version());
+                    RULE,
+                    manager + " refused request " + requestId + ", which was carried out in version "
+                            + known.version());
         }
     }
 }

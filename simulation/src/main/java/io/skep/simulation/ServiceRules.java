@@ -1,9 +1,5 @@
 package io.skep.simulation;
 
-import java.time.Duration;
-import java.util.ArrayList;
-import java.time.Instant;
-import java.util.List;
 import io.skep.control.TaskFreshness;
 import io.skep.store.Commit;
 import io.skep.store.Event;
@@ -19,8 +15,12 @@ import io.skep.wire.TaskState;
 import io.skep.wire.UpdateConfig;
 import io.skep.wire.UpdateConfig.UpdateOrder;
 import io.skep.wire.UpdateStatus.UpdateState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -144,7 +144,8 @@ final class ServiceRules {
         RestartCondition condition = made.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
         Duration window = Tasks.duration(policy.getWindow());
         long ended = past.ends.stream()
-                .filter(end -> window.isZero() || end.isAfter(past.ends.getLast().minus(window)))
+                .filter(end ->
+                        window.isZero() || end.isAfter(past.ends.getLast().minus(window)))
                 .count();
         boolean over = (past.completed && (condition != RestartCondition.ANY || Operators.isJob(service)))
                 || (ended > 0 && condition == RestartCondition.NONE)

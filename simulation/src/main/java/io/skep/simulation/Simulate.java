@@ -1,6 +1,5 @@
 package io.skep.simulation;
 
-import java.util.regex.Pattern;
 import io.skep.simulation.World.Result;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -82,7 +81,8 @@ public final class Simulate {
             return planted();
         }
         if (mutants > 0) {
-            return mutants(new MutationTesting.Settings(mutants, start, seeds < 0 ? MUTANT_SEEDS : (int) seeds, tries, only));
+            return mutants(
+                    new MutationTesting.Settings(mutants, start, seeds < 0 ? MUTANT_SEEDS : (int) seeds, tries, only));
         }
         if (plan != null) {
             try {

@@ -1,20 +1,20 @@
 package io.skep.simulation;
 
-import java.util.function.BooleanSupplier;
-import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import io.skep.agent.Controller;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import io.skep.agent.Operation;
-import java.util.Random;
-import io.skep.wire.Task;
 import io.skep.agent.TaskFailure;
+import io.skep.simulation.SimulatedEngine.Container;
+import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
-import io.skep.simulation.SimulatedEngine.Container;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The operations on the container of one task: they take time, fail and hang as its image and the seed say, and check
@@ -55,11 +55,14 @@ final class SimulatedController implements Controller {
 
         void later(int millisMax, Runnable what) {
             int bound = engine.is(task, SimulatedRunner.SLOW) ? 20 * millisMax : millisMax;
-            world.time().afterNanos(1_000_000L * (1 + random.nextInt(bound)), () -> process.run(() -> {
-                if (!cancelled) {
-                    what.run();
-                }
-            }));
+            world.time()
+                    .afterNanos(
+                            1_000_000L * (1 + random.nextInt(bound)),
+                            () -> process.run(() -> {
+                                if (!cancelled) {
+                                    what.run();
+                                }
+                            }));
         }
 
         void laterUnless(BooleanSupplier hangs, int millisMax, Runnable what) {
@@ -75,7 +78,10 @@ final class SimulatedController implements Controller {
             if (exitCode == 0) {
                 succeed();
             } else {
-                fail(exitCode == SimulatedEngine.HOST_SHUTDOWN ? TaskFailure.hostShutdown() : TaskFailure.exited(exitCode, ""));
+                fail(
+                        exitCode == SimulatedEngine.HOST_SHUTDOWN
+                                ? TaskFailure.hostShutdown()
+                                : TaskFailure.exited(exitCode, ""));
             }
         }
     }
@@ -118,7 +124,8 @@ final class SimulatedController implements Controller {
 
     private void require(boolean holds, String otherwise) {
         if (!holds) {
-            throw world.verdict().broken(RealTasks.RULE, "task " + task.getId() + " on " + process.host() + " " + otherwise);
+            throw world.verdict()
+                    .broken(RealTasks.RULE, "task " + task.getId() + " on " + process.host() + " " + otherwise);
         }
     }
 
@@ -128,7 +135,10 @@ final class SimulatedController implements Controller {
         Work work = new Work();
         last = work;
         if (hasTrouble()) {
-            work.later(100, () -> work.fail(random.nextBoolean() ? TaskFailure.temporary("busy") : TaskFailure.waiting("waits")));
+            work.later(
+                    100,
+                    () -> work.fail(
+                            random.nextBoolean() ? TaskFailure.temporary("busy") : TaskFailure.waiting("waits")));
         } else {
             operation.accept(work);
         }

@@ -1,26 +1,26 @@
 package io.skep.simulation;
 
 import io.skep.agent.ClusterNetworking;
-import java.nio.file.Files;
-import java.util.HashSet;
+import io.skep.agent.FileTaskStore;
+import io.skep.agent.MemoryTaskStore;
+import io.skep.agent.TaskStore;
+import io.skep.wire.Task;
+import io.skep.wire.TaskStatus;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import io.skep.agent.MemoryTaskStore;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
 import java.util.Random;
 import java.util.Set;
-import io.skep.wire.Task;
-import io.skep.wire.TaskStatus;
-import io.skep.agent.TaskStore;
-import java.io.UncheckedIOException;
-import io.skep.agent.FileTaskStore;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The containers of a node and its stored tasks. Both outlive the daemon, so that a {@link TaskManager} has something to
- * recover; without power the containers end.
+ * The containers of a node and its stored tasks. Both outlive the daemon, so that a {@link TaskManager} has something
+ * to recover; without power the containers end.
  */
 final class SimulatedEngine {
     static final int KILLED = 137;
@@ -34,7 +34,8 @@ final class SimulatedEngine {
         boolean started;
 
         /** Null unless it has ended. */
-        @Nullable Integer exitCode;
+        @Nullable
+        Integer exitCode;
 
         /** Hears of its end. */
         Runnable waiter = () -> {};
@@ -54,7 +55,9 @@ final class SimulatedEngine {
             started = true;
             witness.starts(task);
             if (task.hasJobIteration()) {
-                after(random.nextInt(3000), () -> exit(is(task, SimulatedRunner.FLAKY) && random.nextBoolean() ? 2 : 0));
+                after(
+                        random.nextInt(3000),
+                        () -> exit(is(task, SimulatedRunner.FLAKY) && random.nextBoolean() ? 2 : 0));
             } else if (is(task, SimulatedRunner.FLAKY)) {
                 after(100 + random.nextInt(random.nextBoolean() ? 3000 : 20_000), () -> {
                     if (is(task, SimulatedRunner.FLAKY)) {
@@ -87,7 +90,8 @@ final class SimulatedEngine {
     /** What the daemon last stored: each task's status, and the networks. */
     final Map<String, TaskStatus> stored = new LinkedHashMap<>();
 
-    @Nullable ClusterNetworking networking;
+    @Nullable
+    ClusterNetworking networking;
 
     SimulatedEngine(World world, Random random, SimulatedRunner.Witness witness) {
         this.world = world;
@@ -104,7 +108,8 @@ final class SimulatedEngine {
         world.time().afterNanos(1_000_000 * millis, what);
     }
 
-    @Nullable Container container(String taskId) {
+    @Nullable
+    Container container(String taskId) {
         return containers.get(taskId);
     }
 

@@ -2,7 +2,6 @@ package io.skep.simulation;
 
 import com.google.protobuf.Timestamp;
 import io.skep.agent.StatusReporter;
-
 import io.skep.wire.Config;
 import io.skep.wire.ConfigReference;
 import io.skep.wire.Secret;
@@ -22,8 +21,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tasks of a foreign agent that keeps nothing across restarts: containers start, run, fail, hang, are slow and stop, as the name of their image says
- * and the seed decides. All end with the program that runs them.
+ * The tasks of a foreign agent that keeps nothing across restarts: containers start, run, fail, hang, are slow and
+ * stop, as the name of their image says and the seed decides. All end with the program that runs them.
  */
 final class SimulatedRunner implements NodeTasks {
     /** Hears of what truly runs on the node. */

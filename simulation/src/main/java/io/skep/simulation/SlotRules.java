@@ -1,24 +1,25 @@
 package io.skep.simulation;
 
 import io.skep.store.ClusterState;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
 import io.skep.wire.Node;
-import org.jspecify.annotations.Nullable;
 import io.skep.wire.ReplicatedJob;
-import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.RestartPolicy;
+import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.Service;
-import java.util.Set;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
-import java.util.TreeMap;
 import io.skep.wire.UpdateConfig.UpdateOrder;
 import io.skep.wire.Version;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The rules about the tasks of a slot over time: none is stopped without a reason, a restart waits for its delay, a job
  * does as much at once as it should, and at rest every slot has a live task or no restart left.
@@ -30,7 +31,8 @@ final class SlotRules {
 
     private record Series(String serviceId, String slot, Version version, Version iteration) {
         static Series of(Service service, Task task) {
-            return new Series(service.getId(), Tasks.slot(service, task), task.getSpecVersion(), task.getJobIteration());
+            return new Series(
+                    service.getId(), Tasks.slot(service, task), task.getSpecVersion(), task.getJobIteration());
         }
     }
 
@@ -54,7 +56,11 @@ final class SlotRules {
                 ends.merge(Series.of(service, after), 1, Integer::sum);
                 checkEnforced(change, after);
             }
-            if (before != null && Tasks.isLive(before) && after != null && !Tasks.isWanted(after) && !change.rolledBack(service)) {
+            if (before != null
+                    && Tasks.isLive(before)
+                    && after != null
+                    && !Tasks.isWanted(after)
+                    && !change.rolledBack(service)) {
                 checkStop(change, service, before, after);
             }
             if (after != null) {
@@ -84,17 +90,25 @@ final class SlotRules {
         boolean reason;
         if (Operators.isJob(service)) {
             reason = !Tasks.isOfThisRun(service, task)
-                    || others.stream().anyMatch(other -> Tasks.is(other, TaskState.COMPLETE) && Tasks.isOfThisRun(service, other));
+                    || others.stream()
+                            .anyMatch(
+                                    other -> Tasks.is(other, TaskState.COMPLETE) && Tasks.isOfThisRun(service, other));
         } else if (task.getDesiredState() == TaskState.REMOVE) {
-            reason = filled(change.after(), service).size() >= service.getSpec().getReplicated().getReplicas()
-                    && Tasks.slots(change.before(), service).size() > service.getSpec().getReplicated().getReplicas();
-        } else if (Tasks.isGlobal(service) && !Tasks.meets(change.after(), task, service.getSpec().getTask().getPlacement())) {
+            reason = filled(change.after(), service).size()
+                            >= service.getSpec().getReplicated().getReplicas()
+                    && Tasks.slots(change.before(), service).size()
+                            > service.getSpec().getReplicated().getReplicas();
+        } else if (Tasks.isGlobal(service)
+                && !Tasks.meets(
+                        change.after(), task, service.getSpec().getTask().getPlacement())) {
             reason = true;
         } else {
             reason = Tasks.isOutdated(change.after(), service, before)
                     || servesElsewhere(service, before)
                     || servesElsewhere(change.earlier(service), before)
-                    || others.stream().anyMatch(other -> Tasks.isLive(change.before().tasks().get(other.getId())));
+                    || others.stream()
+                            .anyMatch(other ->
+                                    Tasks.isLive(change.before().tasks().get(other.getId())));
             if (service.getSpec().getUpdate().getOrder() == UpdateOrder.START_FIRST
                     && Tasks.is(task, TaskState.RUNNING)
                     && others.stream().noneMatch(other -> Tasks.is(other, TaskState.RUNNING))) {
@@ -112,7 +126,9 @@ final class SlotRules {
 
     private void checkDelay(Change change, Service service, boolean isNew, Task task) {
         // Of two tasks that one step makes, a new leader cannot tell which followed the one that ended.
-        if (isNew && !change.rolledBack(service) && change.earlier(service).getSpec().equals(service.getSpec())) {
+        if (isNew
+                && !change.rolledBack(service)
+                && change.earlier(service).getSpec().equals(service.getSpec())) {
             List<Task> slot = Tasks.inSlot(change.before(), service, task);
             for (Task earlier : slot) {
                 Task ended = change.after().tasks().get(earlier.getId());
@@ -121,7 +137,9 @@ final class SlotRules {
                         && Tasks.endedByItself(ended)
                         && !change.lostItsNode(ended)
                         && Series.of(service, ended).equals(Series.of(service, task))
-                        && slot.stream().allMatch(other -> other.equals(earlier) || Tasks.createdAt(other).isBefore(Tasks.createdAt(earlier)))) {
+                        && slot.stream()
+                                .allMatch(other -> other.equals(earlier)
+                                        || Tasks.createdAt(other).isBefore(Tasks.createdAt(earlier)))) {
                     RestartPolicy policy = task.getSpec().getRestart();
                     Duration delay = policy.hasDelay() ? Tasks.duration(policy.getDelay()) : Duration.ofSeconds(5);
                     restarts.put(task.getId(), new Restart(ended, change.at().plus(delay)));
@@ -129,7 +147,10 @@ final class SlotRules {
             }
         }
         Restart restart = task.getDesiredState() == TaskState.READY ? null : restarts.remove(task.getId());
-        if (restart != null && Tasks.isWanted(task) && change.at().isBefore(restart.due()) && !change.lostItsNode(restart.ended())) {
+        if (restart != null
+                && Tasks.isWanted(task)
+                && change.at().isBefore(restart.due())
+                && !change.lostItsNode(restart.ended())) {
             throw verdict.broken(RESTARTS, Invariants.describe(task) + " is to start before its restart delay is over");
         }
     }
@@ -173,10 +194,13 @@ final class SlotRules {
     }
 
     /** Returns what the slots of a service lack at rest, or null. */
-    @Nullable String missing(ClusterState state, Service service) {
+    @Nullable
+    String missing(ClusterState state, Service service) {
         Map<String, List<Task>> slots = filled(state, service);
-        if (service.getSpec().hasReplicated() && slots.size() != service.getSpec().getReplicated().getReplicas()) {
-            return Tasks.name(service) + " has " + slots.size() + " slots of " + service.getSpec().getReplicated().getReplicas();
+        if (service.getSpec().hasReplicated()
+                && slots.size() != service.getSpec().getReplicated().getReplicas()) {
+            return Tasks.name(service) + " has " + slots.size() + " slots of "
+                    + service.getSpec().getReplicated().getReplicas();
         }
         if (Tasks.isGlobal(service)) {
             Map<String, List<Task>> all = slots;
@@ -188,10 +212,13 @@ final class SlotRules {
             }
         }
         for (Map.Entry<String, List<Task>> slot : slots.entrySet()) {
-            List<Task> tasks = slot.getValue().stream().filter(task -> Tasks.isOfThisRun(service, task)).toList();
+            List<Task> tasks = slot.getValue().stream()
+                    .filter(task -> Tasks.isOfThisRun(service, task))
+                    .toList();
             boolean unused = tasks.isEmpty() && service.getSpec().hasReplicatedJob();
             if (!unused && tasks.stream().noneMatch(task -> Tasks.isLive(task) || isLast(service, task))) {
-                return "slot " + slot.getKey() + " of " + Tasks.name(service) + " has no live task, and may be restarted";
+                return "slot " + slot.getKey() + " of " + Tasks.name(service)
+                        + " has no live task, and may be restarted";
             }
         }
         return null;
@@ -202,7 +229,9 @@ final class SlotRules {
         RestartPolicy policy = task.getSpec().getRestart();
         RestartCondition condition = task.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
         return condition == RestartCondition.NONE
-                || (Tasks.is(task, TaskState.COMPLETE) && (condition != RestartCondition.ANY || Operators.isJob(service)))
-                || (policy.getMaxAttempts() > 0 && ends.getOrDefault(Series.of(service, task), 0) > policy.getMaxAttempts());
+                || (Tasks.is(task, TaskState.COMPLETE)
+                        && (condition != RestartCondition.ANY || Operators.isJob(service)))
+                || (policy.getMaxAttempts() > 0
+                        && ends.getOrDefault(Series.of(service, task), 0) > policy.getMaxAttempts());
     }
 }

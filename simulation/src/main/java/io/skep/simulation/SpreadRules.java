@@ -1,17 +1,18 @@
 package io.skep.simulation;
 
-import io.skep.wire.NodeSpec.Availability;
 import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import io.skep.wire.Node;
 import java.util.Objects;
-import io.skep.wire.Service;
 import java.util.Set;
-import io.skep.wire.Task;
-import io.skep.wire.TaskState;
+
 /** The rules about where tasks stay and go: none stays on a node that is lost, and replicas spread evenly. */
 final class SpreadRules {
     private static final String RULE = "placement";
@@ -47,7 +48,9 @@ final class SpreadRules {
     }
 
     private void checkNode(ClusterState state, Task task) {
-        if (!Tasks.isLive(task) || task.getServiceId().isEmpty() || task.getNodeId().isEmpty()) {
+        if (!Tasks.isLive(task)
+                || task.getServiceId().isEmpty()
+                || task.getNodeId().isEmpty()) {
             return;
         }
         if (Tasks.lostItsNode(state, task)) {
@@ -57,13 +60,15 @@ final class SpreadRules {
         if (node.getSpec().getAvailability() == Availability.ACTIVE
                 && task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE
                 && !Tasks.meets(state, task, task.getSpec().getPlacement())) {
-            throw verdict.broken(RULE, Invariants.describe(task) + " stays on a node that does not meet its constraints");
+            throw verdict.broken(
+                    RULE, Invariants.describe(task) + " stays on a node that does not meet its constraints");
         }
     }
 
     private void checkSpread(ClusterState state, Service service, List<Change.OfTask> tasks) {
         List<Task> placed = tasks.stream()
-                .filter(each -> each.before() == null || each.before().getNodeId().isEmpty())
+                .filter(each ->
+                        each.before() == null || each.before().getNodeId().isEmpty())
                 .map(Change.OfTask::task)
                 .filter(task -> !task.getNodeId().isEmpty())
                 .toList();
@@ -71,11 +76,16 @@ final class SpreadRules {
             return;
         }
         Map<String, Integer> counts = new HashMap<>();
-        state.tasksOfService(service.getId()).stream().filter(Tasks::isLive).forEach(task -> counts.merge(task.getNodeId(), 1, Integer::sum));
+        state.tasksOfService(service.getId()).stream()
+                .filter(Tasks::isLive)
+                .forEach(task -> counts.merge(task.getNodeId(), 1, Integer::sum));
         for (Task task : placed) {
             for (Node node : state.nodes().values()) {
-                if (counts.getOrDefault(node.getId(), 0) + 1 < counts.getOrDefault(task.getNodeId(), 0) && Reasons.takes(state, node, task)) {
-                    throw verdict.broken(RULE, Invariants.describe(task) + " was placed, and " + node.getId() + " has fewer replicas");
+                if (counts.getOrDefault(node.getId(), 0) + 1 < counts.getOrDefault(task.getNodeId(), 0)
+                        && Reasons.takes(state, node, task)) {
+                    throw verdict.broken(
+                            RULE,
+                            Invariants.describe(task) + " was placed, and " + node.getId() + " has fewer replicas");
                 }
             }
         }

@@ -1,23 +1,24 @@
 package io.skep.simulation;
 
-import java.util.ArrayList;
-import io.skep.wire.NodeSpec.Availability;
+import com.google.protobuf.Timestamp;
 import io.skep.store.ClusterState;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
 import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
-import org.jspecify.annotations.Nullable;
 import io.skep.wire.Placement;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.TaskState;
-import com.google.protobuf.Timestamp;
-import java.util.TreeMap;
 import io.skep.wire.UpdateStatus.UpdateState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
 /** What the rules ask about tasks and services. None of it uses the code that the rules check. */
 final class Tasks {
     /** The message of a task that the leader rejected because its node no longer fits. */
@@ -107,7 +108,9 @@ final class Tasks {
         return node != null && placement.getConstraintsList().stream().allMatch(each -> Operators.matches(each, node));
     }
 
-    /** Returns whether a task differs from what its service asks for; a placement that its node meets does not count. */
+    /**
+     * Returns whether a task differs from what its service asks for; a placement that its node meets does not count.
+     */
     static boolean isOutdated(ClusterState state, Service service, Task task) {
         TaskSpec wanted = service.getSpec().getTask();
         TaskSpec has = task.getSpec();
@@ -117,7 +120,10 @@ final class Tasks {
         if (wanted.equals(has)) {
             return false;
         }
-        return !wanted.toBuilder().clearPlacement().build().equals(has.toBuilder().clearPlacement().build())
+        return !wanted.toBuilder()
+                        .clearPlacement()
+                        .build()
+                        .equals(has.toBuilder().clearPlacement().build())
                 || (!wanted.getPlacement().equals(has.getPlacement()) && !meets(state, task, wanted.getPlacement()));
     }
 

@@ -1,20 +1,21 @@
 package io.skep.simulation;
 
-import java.time.Duration;
+import com.google.protobuf.Timestamp;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.UpdateConfig;
 import io.skep.wire.UpdateConfig.FailureAction;
-import java.util.HashMap;
+import io.skep.wire.UpdateStatus.UpdateState;
+import io.skep.wire.Version;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import io.skep.wire.Service;
-import io.skep.wire.Task;
-import io.skep.wire.TaskState;
-import com.google.protobuf.Timestamp;
-import io.skep.wire.UpdateConfig;
-import io.skep.wire.UpdateStatus.UpdateState;
-import io.skep.wire.Version;
+
 /**
  * The rules about the course of a rolling update: how many slots it replaces at once and how fast, when it must pause
  * or roll back and when it must not, and how long it watches for failures.
@@ -29,7 +30,10 @@ final class UpdateRules {
     /** A task that an update made to replace one that was still live. */
     private static final class Attempt {
         final long term;
-        @Nullable Instant runsSince;
+
+        @Nullable
+        Instant runsSince;
+
         boolean failed;
 
         Attempt(long term) {
@@ -39,7 +43,8 @@ final class UpdateRules {
 
     private record Progress(Version version, Timestamp startedAt, Map<String, Attempt> attempts) {
         boolean isOf(Service service) {
-            return version.equals(service.getSpecVersion()) && startedAt.equals(service.getUpdateStatus().getStartedAt());
+            return version.equals(service.getSpecVersion())
+                    && startedAt.equals(service.getUpdateStatus().getStartedAt());
         }
     }
 
@@ -57,7 +62,8 @@ final class UpdateRules {
         Service earlier = change.earlier(service);
         Progress progress = byService.get(service.getId());
         if (progress == null || !progress.isOf(service)) {
-            progress = new Progress(service.getSpecVersion(), service.getUpdateStatus().getStartedAt(), new LinkedHashMap<>());
+            progress = new Progress(
+                    service.getSpecVersion(), service.getUpdateStatus().getStartedAt(), new LinkedHashMap<>());
             byService.put(service.getId(), progress);
         }
         boolean begins = false;
@@ -90,7 +96,8 @@ final class UpdateRules {
 
     private static UpdateConfig config(Service service) {
         return switch (service.getUpdateStatus().getState()) {
-            case ROLLBACK_STARTED, ROLLBACK_PAUSED, ROLLBACK_COMPLETED -> service.getSpec().getRollback();
+            case ROLLBACK_STARTED, ROLLBACK_PAUSED, ROLLBACK_COMPLETED ->
+                service.getSpec().getRollback();
             default -> service.getSpec().getUpdate();
         };
     }
@@ -105,7 +112,9 @@ final class UpdateRules {
         if (!Tasks.isLive(made) || !made.getSpecVersion().equals(service.getSpecVersion())) {
             return false;
         }
-        List<Task> wanted = Tasks.inSlot(change.before(), service, made).stream().filter(Tasks::isWanted).toList();
+        List<Task> wanted = Tasks.inSlot(change.before(), service, made).stream()
+                .filter(Tasks::isWanted)
+                .toList();
         return !wanted.isEmpty()
                 && wanted.stream().allMatch(task -> {
                     Task now = change.after().tasks().get(task.getId());
@@ -152,9 +161,13 @@ final class UpdateRules {
         if (config.getFailureAction() == FailureAction.CONTINUE) {
             return;
         }
-        List<Attempt> attempts = progress.attempts().values().stream().filter(each -> each.term == change.term()).toList();
+        List<Attempt> attempts = progress.attempts().values().stream()
+                .filter(each -> each.term == change.term())
+                .toList();
         long failures = attempts.stream().filter(each -> each.failed).count();
-        long slots = Tasks.isGlobal(service) ? NODES_MAX : service.getSpec().getReplicated().getReplicas();
+        long slots = Tasks.isGlobal(service)
+                ? NODES_MAX
+                : service.getSpec().getReplicated().getReplicas();
         require(
                 failures == 0 || (float) failures / slots <= config.getMaxFailureRatio(),
                 service,
@@ -172,13 +185,17 @@ final class UpdateRules {
     private void checkGivingUp(Change change, Service earlier, Service service) {
         require(
                 change.after().tasksOfService(service.getId()).stream().anyMatch(Tasks::endedByItself)
-                        || change.tasks().getOrDefault(service.getId(), List.of()).stream().anyMatch(each -> each.after() == null),
+                        || change.tasks().getOrDefault(service.getId(), List.of()).stream()
+                                .anyMatch(each -> each.after() == null),
                 service,
                 "is given up, and no task has failed");
         if (change.rolledBack(service)) {
             // Unless a command changed it in the same step.
             if (!service.getSpecVersion().equals(earlier.getSpecVersion())) {
-                require(earlier.getSpec().getUpdate().getFailureAction() == FailureAction.ROLLBACK, service, "is rolled back unasked");
+                require(
+                        earlier.getSpec().getUpdate().getFailureAction() == FailureAction.ROLLBACK,
+                        service,
+                        "is rolled back unasked");
                 require(service.getSpec().equals(earlier.getPreviousSpec()), service, "is rolled back to another spec");
             }
             return;

@@ -1,19 +1,19 @@
 package io.skep.simulation;
 
+import io.skep.simulation.Mix.Feature;
 import io.skep.store.ClusterState;
 import io.skep.wire.Command;
 import io.skep.wire.EndpointSpec;
-import io.skep.wire.UpdateConfig.FailureAction;
 import io.skep.wire.IPAMConfig;
-import java.util.List;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.PortConfig;
-import java.util.Random;
-import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.RestartPolicy;
+import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateConfig;
-import io.skep.simulation.Mix.Feature;
+import io.skep.wire.UpdateConfig.FailureAction;
+import java.util.List;
+import java.util.Random;
 
 /** Gives what users wish for the features of a run's {@link Mix}. */
 final class Variations {
@@ -128,7 +128,8 @@ final class Variations {
     private static void switchResolution(ServiceSpec.Builder spec) {
         if (spec.getEndpoint().getPortsCount() == 0) {
             boolean virtual = spec.getEndpoint().getMode() == EndpointSpec.ResolutionMode.VIP;
-            spec.getEndpointBuilder().setMode(virtual ? EndpointSpec.ResolutionMode.DNSRR : EndpointSpec.ResolutionMode.VIP);
+            spec.getEndpointBuilder()
+                    .setMode(virtual ? EndpointSpec.ResolutionMode.DNSRR : EndpointSpec.ResolutionMode.VIP);
         }
     }
 }

@@ -355,8 +355,8 @@ final class World {
                 if (time.nanos() - restFrom >= REST_NANOS) {
                     checkRest();
                     if (mix.farewell && verdict.first() == null) {
- new Farewell(this).check();
-}
+                        new Farewell(this).check();
+                    }
                     if (gossip != null) {
                         gossip.check();
                     }

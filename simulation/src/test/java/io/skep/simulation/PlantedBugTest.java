@@ -39,7 +39,8 @@ class PlantedBugTest {
 
         int status = MutationTesting.run(planting, new MutationTesting.Settings(5, 1, 1, 1, only), lines::add);
 
-        assertThat(lines).contains("control: 1 of 1 mutants are reached", "    1 killed by \"acknowledged is done, once\"");
+        assertThat(lines)
+                .contains("control: 1 of 1 mutants are reached", "    1 killed by \"acknowledged is done, once\"");
         assertThat(status).isZero();
     }
 

@@ -366,7 +366,8 @@ final class Session {
         String description = ended.status().getDescription();
         String reason = description == null ? String.valueOf(ended.status().getCode()) : description;
         Throwable cause = ended.status().getCause();
-        while (cause != null && cause.getCause() != null) {
+        // Netty wraps a failure to connect around one without a message.
+        while (cause != null && cause.getCause() != null && cause.getCause().getMessage() != null) {
             cause = cause.getCause();
         }
         return ended.status()

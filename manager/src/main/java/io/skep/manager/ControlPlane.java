@@ -68,7 +68,7 @@ public final class ControlPlane implements AutoCloseable {
         this.router = new CommandRouter(ports, versions, runtime);
         this.managers = new ManagerList(ports, address, this::managersChanged);
         this.dispatcher = new Dispatcher(ports, managers::current, this::lost);
-        this.duplicates = new DuplicateNodes(ports, dispatcher);
+        this.duplicates = new DuplicateNodes(ports, dispatcher, router);
         this.sessionReports =
                 new SessionReports(ports, router, dispatcher::liveNodes, dispatcher::heartbeatPeriod, this::unheard);
         this.managerWatch = new ManagerWatch(ports, router, dispatcher::silenceMax);

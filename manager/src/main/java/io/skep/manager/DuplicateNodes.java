@@ -48,10 +48,12 @@ final class DuplicateNodes extends SessionsGrpc.SessionsImplBase {
 
     private final ManagerPorts ports;
     private final Dispatcher dispatcher;
+    private final CommandRouter router;
     private final long startNanos;
     private final Map<String, Rejection> rejections = new LinkedHashMap<>();
 
-    DuplicateNodes(ManagerPorts ports, Dispatcher dispatcher) {
+    DuplicateNodes(ManagerPorts ports, Dispatcher dispatcher, CommandRouter router) {
+        this.router = router;
         this.ports = ports;
         this.dispatcher = dispatcher;
         this.startNanos = ports.ticker().nanoTime();
@@ -71,7 +73,8 @@ final class DuplicateNodes extends SessionsGrpc.SessionsImplBase {
                 .build();
         CompletableFuture<ProbeSessionResponse> found = node.getStatus().getState() == NodeStatus.State.DOWN
                 ? CompletableFuture.completedFuture(ABSENT)
-                : probeAll(request);
+                // Without a leader the managers' addresses may be outdated, and calling one replaces Raft's connection.
+                : router.read().thenCompose(state -> probeAll(request));
         return found.thenAccept(answer -> {
             if (!answer.getResumed()) {
                 decide(caller, node, answer.getLiveAddress(), sessionId.isEmpty());

@@ -1,6 +1,7 @@
 package io.skep.task;
 
 import io.skep.agent.ClusterNetworking;
+import io.skep.agent.Enrolment;
 import io.skep.agent.NodeAddresses;
 import io.skep.common.EngineException;
 import io.skep.gossip.Gossip;
@@ -86,6 +87,12 @@ final class NodePlace {
         try {
             networks.get().places(places);
             networks.get().cluster().place(place(networks.get(), own, next));
+            networks.get()
+                    .dataPath()
+                    .managers(next.managers().stream()
+                            .filter(each -> !each.getNodeId().equals(own.nodeId()))
+                            .map(each -> Enrolment.address(each.getAddr()))
+                            .toList());
         } catch (IOException | EngineException | IllegalArgumentException e) {
             LOG.error("This node does not take part in the networks of its swarm yet: {}", e.getMessage());
             again(next);

@@ -216,7 +216,8 @@ final class RunningNode implements AutoCloseable {
             startManager(new Start.Restart());
         } catch (IOException | CredentialException e) {
             noteFailure(e);
-            LOG.error("The manager of this node cannot be started, trying again: {}", e.getMessage());
+            LOG.error(
+                    "The manager of this node cannot be started{}: {}", copied ? "" : ", trying again", e.getMessage());
         }
     }
 

@@ -245,8 +245,8 @@ class BuildCacheTest {
         String[] words = run("inline").split("\n", -1);
         assertThat(words[0]).as("what is in no image was made again").isNotEqualTo(first.split("\n", -1)[0]);
 
-        assertThat(docker.run("buildx", "build", "--cache-to", "type=local,dest=" + context, context.toString())
+        assertThat(docker.run("buildx", "build", "--cache-to", "type=azblob,name=none", context.toString())
                         .err())
-                .contains("cache exporter \"local\" is not there: use type=registry,ref=NAME or type=inline");
+                .contains("cache exporter \"azblob\" is not supported: use type=registry, type=local or type=inline");
     }
 }

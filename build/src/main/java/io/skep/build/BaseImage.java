@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param document its configuration as a tree, as images hold it
  */
 public record BaseImage(String name, String id, Map<String, @Nullable Object> document) {
+    public Platform platform() {
+        return platform(document);
+    }
+
     /** Returns the platform that the configuration of an image names. */
     static Platform platform(Map<String, @Nullable Object> document) {
         return new Platform(

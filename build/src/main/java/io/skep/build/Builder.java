@@ -117,7 +117,7 @@ public final class Builder {
     /** Returns the files of an image that a plan names. */
     @FunctionalInterface
     public interface BaseTrees {
-        Tree of(BaseImage image);
+        Tree of(BaseImage image) throws IOException, InterruptedException;
     }
 
     /** Prepares a build; nothing is done before {@link #build}. */

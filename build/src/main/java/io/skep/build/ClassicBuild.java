@@ -112,7 +112,7 @@ public final class ClassicBuild {
         SharedSteps steps = new SharedSteps();
         for (String name : request.cacheFrom()) {
             try {
-                var _ = steps.add(engine.images(), name, request.credentials().apply(name));
+                var _ = steps.add(engine.images(), name, request.credentials().apply(name), false);
             } catch (IOException | EngineException e) {
                 // The steps of one that is here are known anyhow.
                 if (!request.quiet() && !engine.images().has(name)) {

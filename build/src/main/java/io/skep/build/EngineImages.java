@@ -7,6 +7,7 @@ import io.skep.image.ImageProgress;
 import io.skep.image.Images;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -63,6 +64,11 @@ public final class EngineImages implements BaseImages {
         }
         images.pull(name, platform, credentials.apply(name), progress);
         return images.parts(name, platform);
+    }
+
+    /** Returns the digest of the manifest of an image, if it was found here. */
+    public Optional<String> manifestDigest(BaseImage image) {
+        return Optional.ofNullable(found.get(image.id())).map(Images.Parts::manifestDigest);
     }
 
     /** Returns the files of an image that was found. */

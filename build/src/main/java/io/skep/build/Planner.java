@@ -33,6 +33,9 @@ public final class Planner {
     /** What the address of another build's result begins with; it is asked for like an image of that name. */
     public static final String LINKED = "input://";
 
+    /** What the address of an image in a directory of the client begins with; it is asked for like an image too. */
+    public static final String OCI_LAYOUT = "oci-layout://";
+
     /** Arguments that need no ARG, reach programs only, and are forgotten. */
     private static final Set<String> PROXIES = Set.of(
             "HTTP_PROXY",
@@ -286,6 +289,11 @@ public final class Planner {
             return new Step.Base(
                     find(LINKED + address.substring("input:".length()), platform, lines),
                     new Label("[context " + name + "] result of another target", name, lines));
+        }
+        if (address.startsWith(OCI_LAYOUT)) {
+            return new Step.Base(
+                    find(address, platform, lines),
+                    new Label("[context " + name + "] OCI load from client", name, lines));
         }
         if (address.startsWith(IMAGE)) {
             String image = address.substring(IMAGE.length());

@@ -4,7 +4,6 @@ import io.skep.engine.Workbench;
 import io.skep.engine.Workbench.Remembered;
 import io.skep.engine.Workbench.Tree;
 import io.skep.image.Images;
-import io.skep.image.NewImage;
 import io.skep.image.RemoteImage;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.Json;
@@ -16,13 +15,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Steps that builds elsewhere made, as images in registries tell of them: the configuration of such an image says which
- * step each of its layers came of. A layer is fetched when a build has the same step.
+ * Steps that builds elsewhere made, as images in registries or directories tell of them: the configuration of such an
+ * image says which step each of its layers came of. A layer is fetched when a build has the same step.
  */
 public final class SharedSteps implements AutoCloseable {
     /** What the list is called in the configuration of an image. */
@@ -33,7 +33,7 @@ public final class SharedSteps implements AutoCloseable {
     private final List<RemoteImage> images = new ArrayList<>();
     private final Map<String, Found> steps = new HashMap<>();
 
-    private record Found(RemoteImage image, ContentDescriptor layer, String diffId, String created) {}
+    private record Found(LayerSource source, ContentDescriptor layer, String diffId, String created) {}
 
     /**
      * A step that was made.
@@ -47,19 +47,35 @@ public final class SharedSteps implements AutoCloseable {
         }
     }
 
-    /** Takes in the steps of an image; returns how many there are. */
-    public int add(Images from, String name, String login) throws IOException, InterruptedException {
-        RemoteImage image = from.open(name, login);
+    /** Fetches a layer and puts it upon files. */
+    @FunctionalInterface
+    public interface LayerSource {
+        Tree fetch(Workbench bench, ContentDescriptor layer, String diffId, Tree on)
+                throws IOException, InterruptedException;
+    }
+
+    /**
+     * Takes in the steps of an image in a registry; returns how many there are.
+     *
+     * @param insecure whether the registry may lack TLS or a trusted certificate
+     */
+    public int add(Images from, String name, String login, boolean insecure) throws IOException, InterruptedException {
+        RemoteImage image = from.open(name, login, insecure);
         images.add(image);
-        Json document = image.document();
+        return add(
+                image.document(), image.layers(), (bench, layer, diffId, on) -> bench.fetch(image, layer, diffId, on));
+    }
+
+    /** Takes in the steps that the configuration of an image lists; returns how many there are. */
+    public int add(Json document, List<ContentDescriptor> layers, LayerSource source) throws IOException {
         List<String> diffIds = document.object("rootfs").texts("diff_ids");
         List<Json> listed = document.objects(FIELD);
         for (Json step : listed) {
             int index = diffIds.indexOf(step.text("layer"));
-            if (index >= 0 && index < image.layers().size()) {
+            if (index >= 0 && index < layers.size()) {
                 steps.put(
                         step.text("step"),
-                        new Found(image, image.layers().get(index), diffIds.get(index), step.text("created")));
+                        new Found(source, layers.get(index), diffIds.get(index), step.text("created")));
             }
         }
         return listed.size();
@@ -73,7 +89,7 @@ public final class SharedSteps implements AutoCloseable {
         }
         try {
             return Optional.of(new Remembered(
-                    Downloads.await(() -> bench.fetch(found.image(), found.layer(), found.diffId(), on)),
+                    Downloads.await(() -> found.source().fetch(bench, found.layer(), found.diffId(), on)),
                     found.created()));
         } catch (IOException e) {
             LOG.info("a step is done again, as its layer cannot be fetched: {}", e.getMessage());
@@ -111,12 +127,11 @@ public final class SharedSteps implements AutoCloseable {
     }
 
     /**
-     * Sends the layers of steps to a registry, as an image that only builds read.
+     * Returns the layers of steps as an image that only builds read.
      *
      * @param all whether those count that are not in the image that was built
      */
-    public static void send(Builder.Built built, boolean all, Workbench bench, Images images, String name, String login)
-            throws IOException, InterruptedException {
+    public static Builder.Built cacheImage(Builder.Built built, boolean all) {
         Map<String, ContentDescriptor> layers = new LinkedHashMap<>();
         for (Made step : built.steps()) {
             if (all || built.files().diffIds().contains(step.diffId())) {
@@ -128,9 +143,9 @@ public final class SharedSteps implements AutoCloseable {
         document.put("architecture", Platform.host().architecture());
         document.put("os", Platform.host().os());
         document.put("config", Map.of());
-        document.put("rootfs", Map.of("type", "layers", "diff_ids", diffIds));
+        document.put("rootfs", new TreeMap<>(Map.of("type", "layers", "diff_ids", diffIds)));
         tell(document, diffIds, built.steps());
-        images.publish(bench.make(new NewImage(document, List.copyOf(layers.values()))), name, login);
+        return new Builder.Built(document, new Tree(List.copyOf(layers.values()), diffIds), built.steps());
     }
 
     @Override

@@ -225,7 +225,7 @@ final class PlannerTest {
                 Map.of(),
                 "",
                 "linux/amd64",
-                Map.of("own", "local:own", "a", "docker-image://parent", "far", "oci-layout://x"));
+                Map.of("own", "local:own", "a", "docker-image://parent", "far", "ftp://x"));
 
         Plan plan = plan("FROM bb AS a\nRUN not this\nFROM bb\nCOPY --from=own /x/y /\nCOPY --from=a /z /\n", request);
 
@@ -237,7 +237,7 @@ final class PlannerTest {
         Step.Files own = (Step.Files) ((Step.Copy) last.on()).from();
         assertThat(plan.paths(own)).containsExactly("x/y");
         assertThat(plan.paths(null)).isEmpty();
-        assertThatThrownBy(() -> plan("FROM far\n", request)).hasMessageContaining("far=oci-layout://x is not there");
+        assertThatThrownBy(() -> plan("FROM far\n", request)).hasMessageContaining("far=ftp://x is not there");
     }
 
     @Test

@@ -411,15 +411,9 @@ public final class Workbench implements AutoCloseable {
         return images.keep(image, names, lease);
     }
 
-    /** Makes an image that ends with the build, and returns its manifest. */
-    public ContentDescriptor make(NewImage image) throws IOException, InterruptedException {
-        return images.make(image, lease);
-    }
-
-    /** Makes one image of several, each for a platform, that ends with the build; returns its index. */
-    public ContentDescriptor makeIndex(List<ContentDescriptor> manifests, Map<String, String> annotations)
-            throws IOException, InterruptedException {
-        return images.makeIndex(manifests, annotations, lease);
+    public BuildContents contents() {
+        return new BuildContents(
+                new Contents(parts.containerd()), parts.layers().snapshotter(), lease);
     }
 
     @Override

@@ -21,6 +21,7 @@ import io.skep.buildkit.control.StatusRequest;
 import io.skep.buildkit.control.StatusResponse;
 import io.skep.buildkit.gateway.LLBBridgeGrpc;
 import io.skep.buildkit.gateway.ReturnRequest;
+import io.skep.common.ChunkedInput;
 import io.skep.common.MediaTypes;
 import io.skep.containerd.content.ContentGrpc;
 import io.skep.containerd.content.ReadContentRequest;
@@ -53,6 +54,7 @@ import org.jspecify.annotations.Nullable;
  * go to where they are needed. Of the image only what is not here is fetched.
  */
 final class BoardBuild {
+    private static final int PIECE_BYTES = 1 << 20;
     private static final Metadata.Key<String> BUILD = ClientSession.key("buildkit-controlapi-buildid");
 
     private final ClientSession client;
@@ -245,6 +247,8 @@ final class BoardBuild {
                 ClientInterceptors.intercept(board, MetadataUtils.newAttachHeadersInterceptor(named)));
         Map<String, String> own = new LinkedHashMap<>(options);
         own.put("platform", platform);
+        // This node writes the attestations, and older nodes reject the option.
+        own.keySet().removeIf(option -> option.startsWith(Provenance.ATTEST));
         var planned = build.solve(io.skep.buildkit.gateway.SolveRequest.newBuilder()
                 .setFrontend("dockerfile.v0")
                 .putAllFrontendOpt(own)
@@ -283,64 +287,32 @@ final class BoardBuild {
         Json described = Json.parse(Base64.getDecoder().decode(descriptor.getBytes(StandardCharsets.US_ASCII)));
         if (!(ImageDocument.parse(
                         MediaTypes.OCI_MANIFEST,
-                        new RemoteBytes(board, described.text("digest")).readNBytes(ImageDocument.BYTES_MAX))
+                        remote(board, described.text("digest")).readNBytes(ImageDocument.BYTES_MAX))
                 instanceof ImageDocument.Manifest manifest)) {
             throw new IOException("the other board made no image");
         }
-        Json document =
-                Json.parse(new RemoteBytes(board, manifest.config().digest()).readNBytes(ImageConfig.BYTES_MAX));
+        Json document = Json.parse(remote(board, manifest.config().digest()).readNBytes(ImageConfig.BYTES_MAX));
         List<String> diffIds = document.object("rootfs").texts("diff_ids");
         Tree tree = Tree.EMPTY;
         for (int i = 0; i < diffIds.size(); i++) {
             ContentDescriptor layer = manifest.layers().get(i);
-            tree = bench.fetch(() -> new RemoteBytes(board, layer.digest()), layer, diffIds.get(i), tree);
+            tree = bench.fetch(() -> remote(board, layer.digest()), layer, diffIds.get(i), tree);
         }
         Map<String, @Nullable Object> configuration = document.copy();
         List<SharedSteps.Made> steps = SharedSteps.take(configuration, tree);
         return new Builder.Built(configuration, tree, steps);
     }
 
-    /** A content that the other board has, read piece by piece. */
-    private static final class RemoteBytes extends InputStream {
-        private static final int PIECE_BYTES = 1 << 20;
-
-        private final Channel board;
-        private final String digest;
-        private byte[] piece = new byte[0];
-        private int at;
-        private long offset;
-
-        RemoteBytes(Channel board, String digest) {
-            this.board = board;
-            this.digest = digest;
-        }
-
-        @Override
-        public int read() {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-        }
-
-        @Override
-        public int read(byte[] bytes, int from, int length) {
-            if (length > 0 && at == piece.length) {
-                Iterator<ReadContentResponse> next = ContentGrpc.newBlockingStub(board)
-                        .read(ReadContentRequest.newBuilder()
-                                .setDigest(digest)
-                                .setOffset(offset)
-                                .setSize(PIECE_BYTES)
-                                .build());
-                piece = next.hasNext() ? next.next().getData().toByteArray() : new byte[0];
-                at = 0;
-                offset += piece.length;
-                if (piece.length == 0) {
-                    return -1;
-                }
-            }
-            int count = Math.min(length, piece.length - at);
-            System.arraycopy(piece, at, bytes, from, count);
-            at += count;
-            return count;
-        }
+    /** Opens a blob that the other node has. */
+    private static InputStream remote(Channel board, String digest) {
+        return new ChunkedInput(offset -> {
+            Iterator<ReadContentResponse> next = ContentGrpc.newBlockingStub(board)
+                    .read(ReadContentRequest.newBuilder()
+                            .setDigest(digest)
+                            .setOffset(offset)
+                            .setSize(PIECE_BYTES)
+                            .build());
+            return next.hasNext() ? next.next().getData().toByteArray() : new byte[0];
+        });
     }
 }

@@ -28,10 +28,15 @@ final class BuildRecords {
         request.getFrontendAttrsMap().forEach((name, value) -> {
             // The settings of caches may hold tokens.
             if (!name.equals("cache-imports") && record.getFrontendAttrsCount() < OPTIONS_MAX) {
-                record.putFrontendAttrs(shown(name), isSecret(name) ? "xxxxx" : shown(value));
+                record.putFrontendAttrs(shown(name), redacted(name, value));
             }
         });
         return record.build();
+    }
+
+    /** Returns the value of a build option without anything that could log in. */
+    static String redacted(String option, String value) {
+        return isSecret(option) ? "xxxxx" : shown(value);
     }
 
     private static boolean isSecret(String option) {

@@ -6,87 +6,130 @@ import io.skep.buildkit.control.CacheOption;
 import io.skep.common.EngineException;
 import io.skep.engine.Workbench;
 import io.skep.image.Images;
+import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.Json;
+import io.skep.image.oci.Platform;
 import io.skep.image.oci.Reference;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
-/** Where a build looks for steps that were made elsewhere, and where it leaves its own. */
+/** The external caches of a build: {@code --cache-from} and {@code --cache-to}. */
 final class Caches {
     private static final String INLINE = "inline";
     private static final String REGISTRY = "registry";
+    private static final String LOCAL = "local";
+    private static final String IGNORE_ERROR = "ignore-error";
+    private static final String MODE = "mode";
 
-    /** What changes nothing of what others find there. */
-    private static final Set<String> KNOWN = Set.of(
-            "ref",
-            "mode",
-            "ignore-error",
-            "image-manifest",
-            "oci-mediatypes",
-            "registry.insecure",
-            "force-compression");
+    /** The client itself applies {@code tag} and {@code reset}. A cache is always an image manifest. */
+    private static final Set<String> EXPORT_OPTIONS =
+            Set.of("ref", "dest", "tag", "reset", MODE, IGNORE_ERROR, "image-manifest", Exports.INSECURE);
 
-    private final List<String> from = new ArrayList<>();
-    private final List<CacheOption> to;
+    private final List<Cache> from = new ArrayList<>();
+    private final List<Cache> to = new ArrayList<>();
+
+    private record Cache(String type, OutputOptions options) {
+        boolean takesAll() {
+            return !type.equals(INLINE) && options.text(MODE).equals("max");
+        }
+
+        boolean ignoresErrors() {
+            return options.flag(IGNORE_ERROR, false);
+        }
+
+        boolean isInsecure() {
+            return options.flag(Exports.INSECURE, false);
+        }
+
+        String reference() {
+            String name = options.text("ref");
+            try {
+                return Reference.parse(name).orLatest().canonical();
+            } catch (IllegalArgumentException e) {
+                throw EngineException.invalid("a cache in a registry needs a name, as in ref=registry/app:cache: "
+                        + (name.isEmpty() ? "there is none" : String.valueOf(e.getMessage())));
+            }
+        }
+    }
 
     /**
-     * Reads what the client wants.
+     * Reads what the client wants. An unsupported cache with {@code ignore-error=true} fails only its own step.
      *
      * @param imports as the option {@code cache-imports} has them, or empty
-     * @throws EngineException when a kind or an option is not known, by its name
+     * @throws EngineException when a type or an option is not supported
      */
-    Caches(String imports, List<CacheOption> to) {
-        this.to = to;
+    Caches(String imports, List<CacheOption> exports) {
         try {
             for (Json each :
                     imports.isEmpty() ? List.<Json>of() : Json.parseArray(imports.getBytes(StandardCharsets.UTF_8))) {
-                requireKnown("importer", each.text("Type"), Set.of(REGISTRY));
-                from.add(reference(each.object("Attrs").text("ref")));
+                String type = each.text("Type");
+                from.add(new Cache(type, new OutputOptions("cache importer " + type, each.map("Attrs"))));
             }
         } catch (IOException e) {
             throw EngineException.invalid("cache-imports cannot be read: " + e.getMessage());
         }
-        for (CacheOption each : to) {
-            requireKnown("exporter", each.getType(), Set.of(INLINE, REGISTRY));
-            each.getAttrsMap().forEach((name, value) -> {
-                boolean usual = KNOWN.contains(name) || (name.equals("compression") && value.equals("gzip"));
-                if (!usual || (name.equals("mode") && !value.equals("min") && !value.equals("max"))) {
-                    throw EngineException.invalid("the option " + name + "=" + value + " of the cache exporter "
-                            + each.getType() + " is not there: leave it out");
-                }
-            });
-            if (each.getType().equals(REGISTRY)) {
-                var _ = reference(each.getAttrsOrDefault("ref", ""));
-            }
+        for (CacheOption each : exports) {
+            to.add(new Cache(
+                    each.getType(), new OutputOptions("cache exporter " + each.getType(), each.getAttrsMap())));
+        }
+        from.stream().filter(cache -> !cache.ignoresErrors()).forEach(Caches::checkImport);
+        to.stream().filter(cache -> !cache.ignoresErrors()).forEach(Caches::checkExport);
+        // The response has room for one manifest, which the client enters in the index of each directory.
+        if (to.stream()
+                        .filter(cache -> cache.type().equals(LOCAL))
+                        .map(cache -> List.of(cache.takesAll(), ImageWriter.Format.of(cache.options())))
+                        .distinct()
+                        .count()
+                > 1) {
+            throw EngineException.invalid("all caches of type=local must have the same mode and compression");
         }
     }
 
-    private static void requireKnown(String kind, String type, Set<String> known) {
-        if (!known.contains(type)) {
-            throw EngineException.invalid("cache " + kind + " \"" + type + "\" is not there: use type=registry,ref=NAME"
-                    + (known.contains(INLINE) ? " or type=inline" : ""));
+    private static void checkImport(Cache cache) {
+        if (cache.type().equals(REGISTRY)) {
+            var _ = cache.reference();
+        } else if (!cache.type().equals(LOCAL)) {
+            throw EngineException.invalid(
+                    "cache importer \"" + cache.type() + "\" is not supported: use type=registry or type=local");
         }
     }
 
-    private static String reference(String name) {
-        try {
-            return Reference.parse(name).orLatest().canonical();
-        } catch (IllegalArgumentException e) {
-            throw EngineException.invalid("a cache in a registry needs a name, as in ref=registry/app:cache: "
-                    + (name.isEmpty() ? "there is none" : String.valueOf(e.getMessage())));
+    private static void checkExport(Cache cache) {
+        if (!Set.of(INLINE, REGISTRY, LOCAL).contains(cache.type())) {
+            throw EngineException.invalid("cache exporter \"" + cache.type()
+                    + "\" is not supported: use type=registry, type=local or type=inline");
+        }
+        OutputOptions options = cache.options();
+        options.requireKnown(name -> EXPORT_OPTIONS.contains(name) || ImageWriter.Format.isOption(name));
+        if (!Set.of("", "min", "max").contains(options.text(MODE))) {
+            throw options.invalid(MODE, "expected min or max");
+        }
+        var _ = ImageWriter.Format.of(options);
+        if (cache.type().equals(REGISTRY)) {
+            var _ = cache.reference();
         }
     }
 
     /** Finds out which steps there are; a cache that is not there yet is shown and is no failure. */
     SharedSteps read(Images images, Exports.Build build, StatusFeed feed) throws InterruptedException {
         SharedSteps steps = new SharedSteps();
-        for (String name : from) {
+        for (Cache cache : from) {
             try {
-                var _ = feed.during(
-                        "importing cache manifest from " + name, () -> steps.add(images, name, build.login(name)));
+                String source = switch (cache.type()) {
+                    case REGISTRY -> cache.reference();
+                    case LOCAL -> "local:" + cache.options().text("src");
+                    default -> cache.type();
+                };
+                var _ = feed.during("importing cache manifest from " + source, () -> {
+                    checkImport(cache);
+                    return cache.type().equals(REGISTRY)
+                            ? steps.add(images, source, build.login(source), cache.isInsecure())
+                            : readLocal(new ClientStore(build.session(), source), cache, steps);
+                });
             } catch (InterruptedException e) {
                 steps.close();
                 throw e;
@@ -97,41 +140,65 @@ final class Caches {
         return steps;
     }
 
+    private static int readLocal(ClientStore store, Cache cache, SharedSteps steps) throws IOException {
+        // The client has looked the tag up in its index.
+        ClientStore.Image image = store.image(cache.options().text("digest"), Platform.host());
+        return steps.add(
+                image.configuration(),
+                image.layers(),
+                (bench, layer, diffId, on) -> bench.fetch(() -> store.open(layer), layer, diffId, on));
+    }
+
     /** Lets the image itself tell of its steps, if that is wanted. */
     void mark(Builder.Built built) {
-        if (to.stream().anyMatch(each -> each.getType().equals(INLINE))) {
+        if (to.stream().anyMatch(each -> each.type().equals(INLINE))) {
             SharedSteps.tell(built.document(), built.files().diffIds(), built.steps());
         }
     }
 
     /** Whether steps are wanted that are not in the image. */
     boolean takesAll() {
-        return to.stream().anyMatch(Caches::takesAll);
+        return to.stream().anyMatch(Cache::takesAll);
     }
 
-    private static boolean takesAll(CacheOption cache) {
-        return cache.getType().equals(REGISTRY)
-                && cache.getAttrsOrDefault("mode", "min").equals("max");
-    }
-
-    /** Sends the steps to registries. */
-    void write(Builder.Built built, Workbench bench, Images images, Exports.Build build, StatusFeed feed)
+    /** Exports the steps; returns what the client is told. */
+    Map<String, String> write(Builder.Built built, Workbench bench, Images images, Exports.Build build, StatusFeed feed)
             throws Exception {
-        for (CacheOption each : to) {
-            if (each.getType().equals(REGISTRY)) {
-                String name = reference(each.getAttrsOrDefault("ref", ""));
-                boolean all = takesAll(each);
-                try {
-                    var _ = feed.during("exporting cache to registry", () -> {
-                        SharedSteps.send(built, all, bench, images, name, build.login(name));
-                        return name;
-                    });
-                } catch (IOException | EngineException e) {
-                    if (!each.getAttrsOrDefault("ignore-error", "").equals("true")) {
-                        throw e;
-                    }
+        Map<String, String> response = Map.of();
+        for (Cache cache : to) {
+            if (cache.type().equals(INLINE)) {
+                continue;
+            }
+            boolean local = cache.type().equals(LOCAL);
+            try {
+                ContentDescriptor manifest = feed.during(
+                        "exporting cache to " + (local ? "client directory" : cache.type()),
+                        () -> write(cache, built, bench, images, build));
+                if (local) {
+                    response =
+                            Map.of("cache.manifest", new String(Json.write(manifest.tree()), StandardCharsets.UTF_8));
+                }
+            } catch (IOException | EngineException e) {
+                if (!cache.ignoresErrors()) {
+                    throw e;
                 }
             }
         }
+        return response;
+    }
+
+    private static ContentDescriptor write(
+            Cache cache, Builder.Built built, Workbench bench, Images images, Exports.Build build)
+            throws IOException, InterruptedException {
+        checkExport(cache);
+        ImageWriter writer = new ImageWriter(bench.contents(), ImageWriter.Format.of(cache.options()));
+        ContentDescriptor manifest = writer.image(SharedSteps.cacheImage(built, cache.takesAll()), Map.of());
+        if (cache.type().equals(LOCAL)) {
+            new ClientStore(build.session(), "local:" + cache.options().text("dest"))
+                    .write(writer.blobs(), bench.contents());
+        } else {
+            images.publish(manifest, cache.reference(), build.login(cache.reference()), cache.isInsecure());
+        }
+        return manifest;
     }
 }

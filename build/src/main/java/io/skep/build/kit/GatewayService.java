@@ -57,7 +57,6 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
                         .addFrontendCapabilities(capability("reference.output"))
                         .addFrontendCapabilities(capability("gateway.evaluate"))
                         .addLlbCapabilities(capability("gc.freespacefilter"))
-                        // So that attestations are refused here, with a way out that fits.
                         .addLlbCapabilities(capability("exporter.image.attestations"))
                         .addLlbCapabilities(capability("exporter.multiple"))
                         .build());

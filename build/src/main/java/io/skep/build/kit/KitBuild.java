@@ -27,6 +27,7 @@ import io.skep.image.oci.Json;
 import io.skep.image.oci.Platform;
 import io.skep.image.oci.Reference;
 import java.io.IOException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -44,6 +45,7 @@ import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +65,7 @@ final class KitBuild implements Exports.Build {
     private final SolveRequest request;
     private final CompletableFuture<ClientSession> session;
     private final StatusFeed feed = new StatusFeed();
+    private final Instant started = Instant.now();
 
     /** What the client is told in the end: about the image, or why there is none. */
     private final CompletableFuture<Map<String, String>> result = new CompletableFuture<>();
@@ -75,6 +78,8 @@ final class KitBuild implements Exports.Build {
     private @Nullable ClientFiles files;
     private Builder.@Nullable BaseTrees trees;
     private List<Part> parts = List.of();
+    private Optional<Provenance.Request> attestation = Optional.empty();
+    private Function<BaseImage, Optional<String>> manifestDigests = _ -> Optional.empty();
 
     /** One for each part, once the steps are done. */
     private List<Builder.Built> made = List.of();
@@ -116,6 +121,7 @@ final class KitBuild implements Exports.Build {
     synchronized Map<String, ByteString> prepare(KitOptions asked, LinkedBuilds linked) {
         options = boards == null ? asked : asked.allowing(request.getEntitlementsList());
         return working(() -> {
+            options = options.dated(request.getExportersList());
             exports = new Exports(
                     request.getExportersList(),
                     boards == null,
@@ -123,6 +129,7 @@ final class KitBuild implements Exports.Build {
             caches =
                     new Caches(options.text("cache-imports"), request.getCache().getExportsList());
             options.requireKnown();
+            attestation = Provenance.Request.of(options);
             Workbench begun = engine.workbench();
             bench = begun;
             ClientFiles given = new ClientFiles(
@@ -132,10 +139,15 @@ final class KitBuild implements Exports.Build {
                     definitionTitle(), () -> given.dockerfile(options.text("dockerfilekey"), options.dockerfileName()));
             EngineImages found = new EngineImages(
                     engine.images(), options.text("image-resolve-mode").equals("pull"), this::login, told -> {});
-            trees = image -> linked.tree(image).orElseGet(() -> found.tree(image, begun));
-            BaseImages bases = (name, platform) -> name.startsWith(Planner.LINKED)
-                    ? linked.find(name.substring(Planner.LINKED.length()), platform, begun)
-                    : load(found, name, platform);
+            OciLayouts layouts = new OciLayouts(this::session, begun);
+            trees = image -> layouts.tree(image).or(() -> linked.tree(image)).orElseGet(() -> found.tree(image, begun));
+            manifestDigests = image -> found.manifestDigest(image).or(() -> layouts.manifestDigest(image));
+            BaseImages bases = (name, platform) -> {
+                if (name.startsWith(Planner.LINKED)) {
+                    return linked.find(name.substring(Planner.LINKED.length()), platform, begun);
+                }
+                return name.startsWith(Planner.OCI_LAYOUT) ? layouts.find(name, platform) : load(found, name, platform);
+            };
             if (options.isCheck()) {
                 return CheckResult.of(dockerfileText, options, bases, given.ignored());
             }
@@ -268,8 +280,16 @@ final class KitBuild implements Exports.Build {
         Workbench begun = Objects.requireNonNull(bench);
         List<Builder.Built> all = make();
         all.forEach(caches::mark);
-        Map<String, String> answer = exports.make(all, begun, engine.images(), this, feed);
-        caches.write(Builder.Built.together(all), begun, engine.images(), this, feed);
+        Provenance.Invocation invocation =
+                new Provenance.Invocation(request.getRef(), options, dockerfileText, started, Instant.now());
+        List<Exports.Result> results = new ArrayList<>();
+        for (int i = 0; i < all.size(); i++) {
+            Plan plan = parts.get(i).plan();
+            results.add(new Exports.Result(
+                    all.get(i), attestation.map(each -> new Provenance(each, invocation, plan, manifestDigests))));
+        }
+        Map<String, String> answer = new LinkedHashMap<>(exports.make(results, begun, engine.images(), this, feed));
+        answer.putAll(caches.write(Builder.Built.together(all), begun, engine.images(), this, feed));
         return answer;
     }
 

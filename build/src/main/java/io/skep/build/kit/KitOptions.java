@@ -7,6 +7,7 @@ import io.skep.build.Step;
 import io.skep.build.dockerfile.Dockerfile;
 import io.skep.build.dockerfile.Frontend;
 import io.skep.build.dockerfile.Lines;
+import io.skep.buildkit.control.Exporter;
 import io.skep.common.EngineException;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Resources;
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /** The flags of a client's command line, as BuildKit's protocol names them. */
 record KitOptions(Map<String, String> options) {
     static final String BUILD_ARGUMENT = "build-arg:";
-    private static final String LABEL = "label:";
-    private static final String CONTEXT = "context:";
+    static final String LABEL = "label:";
+    static final String CONTEXT = "context:";
     private static final String REQUEST = "requestid";
     private static final String HOST_NETWORK = "network.host";
 
@@ -35,6 +36,20 @@ record KitOptions(Map<String, String> options) {
         Map<String, String> all = new LinkedHashMap<>(options);
         if (!entitlements.contains(HOST_NETWORK)) {
             all.put(NO_HOST_NETWORK, "");
+        }
+        return new KitOptions(all);
+    }
+
+    /** Returns the same with the {@code source-date-epoch} of the exporters as the build argument of that name. */
+    KitOptions dated(List<Exporter> exporters) {
+        Map<String, String> all = new LinkedHashMap<>(options);
+        for (Exporter each : exporters) {
+            String date = each.getAttrsOrDefault(Exports.DATE, "");
+            String other = date.isEmpty() ? null : all.put(BUILD_ARGUMENT + "SOURCE_DATE_EPOCH", date);
+            if (other != null && !other.equals(date)) {
+                throw EngineException.invalid(Exports.DATE + "=" + date + " conflicts with SOURCE_DATE_EPOCH=" + other
+                        + ": a build has one date");
+            }
         }
         return new KitOptions(all);
     }
@@ -86,14 +101,6 @@ record KitOptions(Map<String, String> options) {
         if (!syntax.isEmpty()) {
             Frontend.require(syntax, Lines.NONE);
         }
-        options.forEach((name, value) -> {
-            // What is inline-only clients add by themselves, for builders that can.
-            if (name.startsWith("attest:") && !value.contains("inline-only=true") && !value.contains("disabled=true")) {
-                String kind = name.substring("attest:".length());
-                throw EngineException.invalid(
-                        "the attestation " + kind + " is not there: Skep makes none; build without it");
-            }
-        });
     }
 
     /** Refuses a Dockerfile that takes the host's network without the user's word. */

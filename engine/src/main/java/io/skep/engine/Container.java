@@ -256,9 +256,7 @@ public final class Container implements ImageOrigin {
     void remove(boolean force, boolean volumes) throws InterruptedException {
         lock.lock();
         try {
-            if (status() == ContainerStatus.REMOVING) {
-                throw EngineException.conflict("removal of container " + id() + " is already in progress");
-            }
+            refuseSecondRemoval();
             if (isRunning() || status() == ContainerStatus.RESTARTING) {
                 if (!force) {
                     throw EngineException.conflict("cannot remove container \"/" + record.getName()
@@ -276,6 +274,7 @@ public final class Container implements ImageOrigin {
         }
         lock.lock();
         try {
+            refuseSecondRemoval();
             if (isRunning()) {
                 throw EngineException.conflict(
                         "cannot remove container \"/" + record.getName() + "\": it was started again meanwhile");
@@ -311,6 +310,12 @@ public final class Container implements ImageOrigin {
         whenGone.accept(this);
         tell("destroy", Map.of());
         removed.complete(record.getState().getExitCode());
+    }
+
+    private void refuseSecondRemoval() {
+        if (status() == ContainerStatus.REMOVING) {
+            throw EngineException.conflict("removal of container " + id() + " is already in progress");
+        }
     }
 
     // ---- start
@@ -892,6 +897,10 @@ public final class Container implements ImageOrigin {
         Run current;
         lock.lock();
         try {
+            if (status() == ContainerStatus.REMOVING) {
+                // Saving the record would bring it back.
+                return;
+            }
             change(state -> state.setStoppedByUser(true));
             if (status() == ContainerStatus.RESTARTING) {
                 cancelRestart();

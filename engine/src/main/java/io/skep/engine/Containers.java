@@ -465,6 +465,18 @@ public final class Containers {
         container.remove(force, volumes);
     }
 
+    /** Removes a container by force, with its anonymous volumes, or waits for the removal that is in progress. */
+    public void ensureRemoved(Container container) throws InterruptedException {
+        try {
+            container.remove(true, true);
+        } catch (EngineException e) {
+            if (container.record().getState().getStatus() != ContainerStatus.REMOVING) {
+                throw e;
+            }
+            container.when("removed").join();
+        }
+    }
+
     /**
      * What was pruned.
      *

@@ -14,8 +14,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -64,6 +69,23 @@ final class ContainerEndsTest {
         assertThat(status(container)).isEqualTo(ContainerStatus.EXITED);
         engine.containers().remove(container, false, false);
         assertThat(engine.containers().all()).isEmpty();
+    }
+
+    @Test
+    void removalsAtTheSameTimeAllSucceedAndRemoveOnce() throws Exception {
+        Container container = engine.sleeper(HostConfig.getDefaultInstance());
+        Callable<Boolean> removal = () -> {
+            engine.containers().ensureRemoved(container);
+            return engine.containers().all().isEmpty();
+        };
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Future<Boolean> gone : threads.invokeAll(Collections.nCopies(4, removal))) {
+                assertThat(gone.get()).isTrue();
+            }
+        }
+        assertThat(removal.call()).isTrue();
+        assertThat(engine.events).filteredOn(event -> event.action().equals("destroy")).hasSize(1);
+        assertThat(engine.fixture.folder.resolve("containers")).isEmptyDirectory();
     }
 
     private Container trapping(String signal, String stopSignal) throws Exception {

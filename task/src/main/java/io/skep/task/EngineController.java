@@ -333,13 +333,7 @@ final class EngineController implements Controller {
     private void removeNow() throws IOException, InterruptedException {
         Container found = find();
         if (found != null) {
-            try {
-                executor.containers().remove(found, true, true);
-            } catch (EngineException e) {
-                if (e.kind() != EngineException.Kind.NOT_FOUND) {
-                    throw e;
-                }
-            }
+            executor.containers().ensureRemoved(found);
         }
         executor.networks().release(task);
         executor.files().remove(taskId);

@@ -272,7 +272,7 @@ public final class EngineExecutor implements Executor, AutoCloseable {
         for (Container container : containers().all()) {
             String taskId = container.record().getConfig().getLabelsMap().get(TaskContainer.LABEL_TASK);
             if (taskId != null) {
-                containers().remove(container, true, true);
+                containers().ensureRemoved(container);
                 files.remove(taskId);
             }
         }

@@ -77,7 +77,6 @@ public final class Engine implements AutoCloseable {
     private static final String NAMESPACE = "skep";
     private static final Duration START_PATIENCE = Duration.ofSeconds(60);
     private static final Duration CONTAINERD_PATIENCE = Duration.ofSeconds(10);
-    private static final Duration FIREWALL_PAUSE = Duration.ofSeconds(5);
 
     /** What leads to containerd and to containers. */
     private record Connections(Containerd containerd, Pipes pipes) {}
@@ -253,17 +252,14 @@ public final class Engine implements AutoCloseable {
                 NetworkNamespace.ofProcess(),
                 settings.networks(),
                 InstantSource.system(),
-                events::tell);
-        var _ = timer.scheduleWithFixedDelay(
-                () -> executor.execute(networks::keepThrough),
-                FIREWALL_PAUSE.toMillis(),
-                FIREWALL_PAUSE.toMillis(),
-                TimeUnit.MILLISECONDS);
+                events::tell,
+                conditions);
         LocalNetworking networking = new LocalNetworking(
                 networks,
                 settings.execRoot().resolve("netns"),
                 new NetworkFiles(folder, settings.networks()),
                 executor);
+        networking.reconcileHost();
         ContainerParts parts = new ContainerParts(
                 containerd,
                 layers,

@@ -84,7 +84,9 @@ final class ContainerEndsTest {
             }
         }
         assertThat(removal.call()).isTrue();
-        assertThat(engine.events).filteredOn(event -> event.action().equals("destroy")).hasSize(1);
+        assertThat(engine.events)
+                .filteredOn(event -> event.action().equals("destroy"))
+                .hasSize(1);
         assertThat(engine.fixture.folder.resolve("containers")).isEmptyDirectory();
     }
 

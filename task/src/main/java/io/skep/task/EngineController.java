@@ -244,7 +244,7 @@ final class EngineController implements Controller {
         announce(found);
     }
 
-    private void announce(Container found) throws IOException {
+    private void announce(Container found) throws IOException, InterruptedException {
         if (isRunning(found.record().getState()) && !executor.containers().isShuttingDown()) {
             executor.networks().announce(task, found);
         }

@@ -266,11 +266,16 @@ public final class ClusterNetworks implements AutoCloseable {
         ClusterPlace now = place;
         JoinedNetwork joined = now == null ? null : ingress();
         Endpoint own = joined == null ? null : joined.endpoints.get(balancerId());
-        if (now == null || own == null || entranceWaits) {
+        if (now == null || joined == null || own == null || entranceWaits) {
             return;
         }
         ServiceNetwork.Ingress next = new ServiceNetwork.Ingress(
-                own.addresses().getFirst(), now.dataAddress(), port(now), now.outsideBridge(), balancer);
+                own.addresses().getFirst(),
+                now.dataAddress(),
+                port(now),
+                now.outsideBridge(),
+                balancer,
+                joined.network.encrypted());
         if (!next.equals(entrance)) {
             services.joinIngress(next);
             entrance = next;

@@ -107,6 +107,19 @@ final class IpsecTest {
     }
 
     @Test
+    void theMeshOfAnEncryptedIngressNetworkSendsFromTheProtectedPorts(@TempDir Path folder) throws IOException {
+        NetworkNamespace host = NetworkNamespace.create(folder.resolve("host"));
+        Subnet address = Subnet.parse("250.0.0.2/24");
+        HostTunnel.Kind kind = new HostTunnel.Kind(7, PORT, "02:5b:00:00:00:01", address, 1424, false);
+        try (HostTunnel _ = HostTunnel.open(host, "mesh", kind, List.of(address), true)) {
+            assertThat(Programs.run(host, "", "ip", "-d", "link", "show", "mesh"))
+                    .contains("srcport 768 1023");
+        } finally {
+            NetworkNamespace.delete(folder.resolve("host"));
+        }
+    }
+
+    @Test
     void encryptedNetworksAreNeverInTheClear(@TempDir Path folder) throws Exception {
         NetworkNamespace one = NetworkNamespace.create(folder.resolve("one"));
         NetworkNamespace other = NetworkNamespace.create(folder.resolve("other"));

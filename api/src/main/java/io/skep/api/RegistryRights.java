@@ -6,6 +6,7 @@ import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -49,7 +50,7 @@ interface RegistryRights {
             }
             String granted = node.getSpec().getAnnotations().getLabelsOrDefault(NODE_LABEL, "");
             String needed = change ? "push" : "pull";
-            if (node.hasManagerStatus()
+            if (node.getRole() == NodeRole.MANAGER
                     || granted.equals("push")
                     || granted.equals(needed)
                     || (!change

@@ -159,13 +159,6 @@ final class ImageArchives {
         layout.end(true);
     }
 
-    /** Makes an image that is gone when a lease ends, and returns its manifest. */
-    ContentDescriptor make(NewImage image, Lease lease) throws IOException, InterruptedException {
-        ImageDocument.Manifest manifest = image.manifest();
-        store.store(manifest.config(), Json.write(image.configuration()), Map.of(), lease);
-        return write(manifest, image.annotations(), lease);
-    }
-
     /**
      * Writes an archive of one image.
      *

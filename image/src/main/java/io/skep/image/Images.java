@@ -2,7 +2,6 @@ package io.skep.image;
 
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
-import io.skep.common.MediaTypes;
 import io.skep.containerd.Layers;
 import io.skep.containerd.Lease;
 import io.skep.engine.record.Config;
@@ -245,12 +244,8 @@ public final class Images {
      * Finds an image in its registry, of which parts can be fetched then; whoever asks closes it.
      *
      * @param registryAuth what the client sent as X-Registry-Auth, or empty
+     * @param insecure whether the registry is treated as if it were in {@code insecure-registries}
      */
-    public RemoteImage open(String name, String registryAuth) throws IOException, InterruptedException {
-        return open(name, registryAuth, false);
-    }
-
-    /** Finds an image; with {@code insecure}, as if its registry were in {@code insecure-registries}. */
     public RemoteImage open(String name, String registryAuth, boolean insecure)
             throws IOException, InterruptedException {
         return pull.open(reference(name).orLatest(), name, credentials(registryAuth), insecure);
@@ -283,12 +278,6 @@ public final class Images {
     /** Returns bytes of a content that is here, from an offset on, fewer if it ends before. */
     public byte[] read(String digest, long offset, int length) throws IOException {
         return store.contents().read(digest, offset, length);
-    }
-
-    /** Sends an image that has no name here to a registry. */
-    public void publish(ContentDescriptor manifest, String name, String registryAuth)
-            throws IOException, InterruptedException {
-        publish(manifest, name, registryAuth, false);
     }
 
     /**
@@ -442,31 +431,6 @@ public final class Images {
         }
     }
 
-    /**
-     * Makes one image of several, each for a platform, which is gone when a lease ends; returns its index.
-     *
-     * @param manifests of images that are here
-     * @param annotations of the index
-     */
-    public ContentDescriptor makeIndex(List<ContentDescriptor> manifests, Map<String, String> annotations, Lease lease)
-            throws IOException, InterruptedException {
-        List<ContentDescriptor> described = new ArrayList<>();
-        for (ContentDescriptor each : manifests) {
-            Variant variant = store.variants(each).getFirst();
-            described.add(new ContentDescriptor(
-                    each.mediaType(),
-                    each.digest(),
-                    each.size(),
-                    each.annotations(),
-                    Optional.of(variant.config().platform())));
-        }
-        ImageDocument.Index index = new ImageDocument.Index(described);
-        byte[] bytes = index.bytes(annotations);
-        ContentDescriptor target = ContentDescriptor.of(MediaTypes.OCI_INDEX, bytes);
-        store.store(target, bytes, index, lease);
-        return target;
-    }
-
     /** Keeps an index that was made; without names it is known by its digest. */
     public void keepIndex(ContentDescriptor target, List<String> names) {
         if (names.isEmpty()) {
@@ -476,11 +440,6 @@ public final class Images {
             store.name(reference(name).orLatest().canonical(), target);
             tell("tag", store.find(name), name);
         }
-    }
-
-    /** Makes an image of layers that are here, which is gone when a lease ends; returns its manifest. */
-    public ContentDescriptor make(NewImage image, Lease lease) throws IOException, InterruptedException {
-        return archives.make(image, lease);
     }
 
     /**

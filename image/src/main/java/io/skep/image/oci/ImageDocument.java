@@ -50,7 +50,10 @@ public sealed interface ImageDocument {
             tree.put("mediaType", MediaTypes.OCI_MANIFEST);
             tree.put("config", config.tree());
             tree.put("layers", layers.stream().map(ContentDescriptor::tree).toList());
-            return annotated(tree, annotations);
+            if (!annotations.isEmpty()) {
+                tree.put("annotations", new TreeMap<>(annotations));
+            }
+            return Json.write(tree);
         }
     }
 
@@ -63,16 +66,6 @@ public sealed interface ImageDocument {
         @Override
         public List<ContentDescriptor> children() {
             return manifests;
-        }
-
-        /** Returns it as it is stored, in the form of OCI. */
-        public byte[] bytes(Map<String, String> annotations) {
-            Map<String, Object> tree = new LinkedHashMap<>();
-            tree.put("schemaVersion", 2);
-            tree.put("mediaType", MediaTypes.OCI_INDEX);
-            tree.put(
-                    "manifests", manifests.stream().map(ContentDescriptor::tree).toList());
-            return annotated(tree, annotations);
         }
     }
 
@@ -104,13 +97,6 @@ public sealed interface ImageDocument {
             throw new IOException("unsupported manifest media type: " + kind);
         }
         return manifest(json);
-    }
-
-    private static byte[] annotated(Map<String, Object> tree, Map<String, String> annotations) {
-        if (!annotations.isEmpty()) {
-            tree.put("annotations", new TreeMap<>(annotations));
-        }
-        return Json.write(tree);
     }
 
     private static Manifest manifest(Json json) throws IOException {

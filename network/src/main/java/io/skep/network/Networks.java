@@ -207,7 +207,7 @@ public final class Networks implements AutoCloseable {
         if (!settings.bridge().isWanted()) {
             if (there.isPresent()) {
                 byId.remove(there.get().id());
-                Files.deleteIfExists(folder.resolve(there.get().id() + RECORD));
+                AtomicFiles.delete(folder.resolve(there.get().id() + RECORD));
             }
             return;
         }
@@ -666,7 +666,7 @@ public final class Networks implements AutoCloseable {
             } catch (IOException | RuntimeException e) {
                 byId.remove(record.getId());
                 unmake(network);
-                Files.deleteIfExists(folder.resolve(record.getId() + RECORD));
+                AtomicFiles.delete(folder.resolve(record.getId() + RECORD));
                 throw e;
             }
             tell(network, "create", Map.of());
@@ -942,7 +942,7 @@ public final class Networks implements AutoCloseable {
                                 + String.join(", ", names) + ")");
             }
             byId.remove(network.id());
-            Files.deleteIfExists(folder.resolve(network.id() + RECORD));
+            AtomicFiles.delete(folder.resolve(network.id() + RECORD));
             if (network.isBranched()) {
                 unmake(network);
             } else if (network.isBridge()) {
@@ -1187,11 +1187,6 @@ public final class Networks implements AutoCloseable {
         if (current != null) {
             current.compare(comparison, given);
         }
-    }
-
-    /** Does nothing. */
-    public void keepThrough() {
-        // The reconciler does this.
     }
 
     /** Returns what of the host cuts containers off and what to do about it, or nothing. */

@@ -243,6 +243,24 @@ class BuildOutputsTest {
     }
 
     @Test
+    void anImageIsPushedWithoutBeingStoredOrStoredByItsDigest() throws Exception {
+        String repository = "localhost:" + port + "/unstored";
+        Path metadata = out.resolve("metadata.json");
+
+        built("--output=type=image,push=true,store=false,compression=uncompressed,name=" + repository);
+        assertThat(pushed(repository).objects("layers").getLast().text("mediaType"))
+                .isEqualTo(MediaTypes.OCI_LAYER);
+        assertThat(served.engine.images().has(repository)).isFalse();
+
+        built(
+                "--metadata-file=" + metadata,
+                "--output=type=image,name=dated,name-canonical=true,source-date-epoch=86400");
+        String id = Json.parse(Files.readAllBytes(metadata)).text("containerimage.digest");
+        assertThat(docker.ok("image", "inspect", "--format={{.Created}} {{.RepoDigests}}", id))
+                .startsWith("1970-01-02T00:00:00Z [dated@sha256:");
+    }
+
+    @Test
     void unsupportedOptionsAreRejectedByName() throws Exception {
         assertThat(build("--output=type=image,compression=estargz").err())
                 .contains("compression=estargz", "expected gzip, zstd");

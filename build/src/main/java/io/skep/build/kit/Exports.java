@@ -53,14 +53,12 @@ final class Exports {
     static final String DATE = "source-date-epoch";
     private static final String SPLIT = "platform-split";
     private static final String PUSH = "push";
-    private static final String BY_DIGEST = "push-by-digest";
     private static final String STORE = "store";
     private static final String CANONICAL = "name-canonical";
     private static final String TAR = "tar";
     private static final String INLINE_ATTESTATION = "attestation-inline";
 
-    private static final Set<String> FLAGS =
-            Set.of(SPLIT, PUSH, BY_DIGEST, INSECURE, STORE, CANONICAL, TAR, INLINE_ATTESTATION);
+    private static final Set<String> FLAGS = Set.of(SPLIT, PUSH, INSECURE, STORE, CANONICAL, TAR, INLINE_ATTESTATION);
 
     /** Further options. All but the first two are applied by the client, or ask for what always holds here. */
     private static final Set<String> OPTIONS =
@@ -369,15 +367,8 @@ final class Exports {
     private boolean isPlain(Output output, List<Result> all) {
         return !hasIndex(output, all)
                 && !isAttested(output, all)
-                && Stream.of(ImageWriter.Format.OCI_TYPES, BY_DIGEST, INSECURE, STORE, CANONICAL)
+                && Stream.of(ImageWriter.Format.OCI_TYPES, INSECURE, STORE, CANONICAL)
                         .noneMatch(output.options()::has);
-    }
-
-    private static List<String> byDigest(Output output, ContentDescriptor target) {
-        return output.names().stream()
-                .map(name -> Reference.parse(name).withDigest(target.digest()).canonical())
-                .distinct()
-                .toList();
     }
 
     private static void store(
@@ -388,9 +379,11 @@ final class Exports {
         }
         all.forEach(each ->
                 bench.contents().keepUnpacked(id(each), each.built().files().diffIds()));
-        List<String> names = new ArrayList<>(options.flag(BY_DIGEST, false) ? List.of() : output.names());
-        if (options.flag(BY_DIGEST, false) || options.flag(CANONICAL, false)) {
-            names.addAll(byDigest(output, target));
+        List<String> names = new ArrayList<>(output.names());
+        if (options.flag(CANONICAL, false)) {
+            output.names()
+                    .forEach(name -> names.add(
+                            Reference.parse(name).withDigest(target.digest()).canonical()));
         }
         images.keepIndex(target, names);
     }
@@ -398,10 +391,9 @@ final class Exports {
     private static void push(Output output, ContentDescriptor target, Images images, Build build)
             throws IOException, InterruptedException {
         OutputOptions options = output.options();
-        boolean byDigest = options.flag(BY_DIGEST, false);
         boolean insecure = options.flag(INSECURE, false);
-        for (String name : byDigest ? byDigest(output, target) : output.names()) {
-            if (byDigest || insecure || !options.flag(STORE, true)) {
+        for (String name : output.names()) {
+            if (insecure || !options.flag(STORE, true)) {
                 images.publish(target, name, build.login(name), insecure);
             } else {
                 // This also records the repository digest of the stored image.

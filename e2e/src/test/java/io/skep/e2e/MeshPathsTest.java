@@ -50,11 +50,11 @@ class MeshPathsTest {
         swarm.init(manager);
         swarm.join(worker, "worker");
         // First, as nodes take their time to report it. The worker's session is an established connection.
-        Await.until(
-                "the worker is ready",
+        Await.untilEquals(
+                "both nodes are ready",
                 Swarm.SOON,
-                () -> manager.exec("ss", "-Htn", "sport = 2377").out().contains(worker.address()),
-                () -> "");
+                List.of("Ready", "Ready"),
+                () -> manager.docker("node", "ls", "--format", "{{.Status}}").lines());
         nft(
                 manager,
                 "add table inet filter; add chain inet filter input { type filter hook input priority 0; };"

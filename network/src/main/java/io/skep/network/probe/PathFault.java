@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param certain false if the replies also fit a node that has just gone down, which gossip will notice soon
  */
 record PathFault(NodeCondition condition, boolean certain) {
+    private static final int MANAGER_PORT_DEFAULT = 2377;
     private static final Port GOSSIP_TCP = new Port(GossipNode.PORT, "tcp");
     private static final Port GOSSIP_UDP = new Port(GossipNode.PORT, "udp");
 
@@ -34,7 +35,7 @@ record PathFault(NodeCondition condition, boolean certain) {
             return Optional.empty();
         }
         boolean tcpBlocked = rejected || replies.gossipTcp() == Reply.NONE;
-        Port manager = new Port(peer.managerPort(), "tcp");
+        Port manager = new Port(peer.managerPort() == 0 ? MANAGER_PORT_DEFAULT : peer.managerPort(), "tcp");
         Port vxlan = new Port(dataPort, "udp");
         List<String> blocked = new ArrayList<>();
         if (replies.manager() == Reply.NONE) {
@@ -51,10 +52,8 @@ record PathFault(NodeCondition condition, boolean certain) {
         }
         String node = Subnet.text(peer.address());
         if (!blocked.isEmpty()) {
-            List<Port> ports = new ArrayList<>(List.of(GOSSIP_TCP, GOSSIP_UDP, vxlan));
-            if (peer.managerPort() != 0) {
-                ports.addFirst(manager);
-            }
+            // All of them: this node's own firewall may block more than its outbound probes can show.
+            List<Port> ports = List.of(manager, GOSSIP_TCP, GOSSIP_UDP, vxlan);
             return fault(
                     node,
                     "traffic between this node and " + node + " is blocked on " + String.join(", ", blocked),

@@ -158,7 +158,12 @@ final class DataPathMonitorTest {
     }
 
     @Test
-    void onlyTheBlockedPortIsNamed() {
+    void theMessageNamesTheBlockedPortAndTheFixOpensAll() {
+        assertThat(fault(true, Reply.NONE, Reply.ANSWERED, Reply.ANSWERED, Reply.NONE)
+                        .orElseThrow()
+                        .condition()
+                        .fix())
+                .contains("ufw allow 2377/tcp && ufw allow 7946/tcp && ufw allow 7946/udp && ufw allow 4789/udp");
         assertThat(fault(true, Reply.NONE, Reply.ANSWERED, Reply.NONE, Reply.ANSWERED)
                         .orElseThrow()
                         .condition()

@@ -11,6 +11,7 @@ import io.skep.image.RegistryStore;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.Reference;
+import io.skep.image.oci.Registries;
 import io.skep.image.oci.RegistryDocument;
 import io.skep.image.oci.Repository;
 import io.skep.store.ClusterState;
@@ -186,6 +187,12 @@ final class RegistryEndpoints {
         String name = call.path("name");
         if (name.length() > REPOSITORY_LENGTH_MAX || !REPOSITORY.matcher(name).matches()) {
             throw new RefusedException(400, "NAME_INVALID", "\"" + name + "\" is no name of a repository");
+        }
+        if (call.header(Registries.REDIRECTED_HEADER) != null) {
+            throw new RefusedException(
+                    403,
+                    "DENIED",
+                    "another registry may not redirect to the cluster's registry: name the image directly");
         }
         boolean change = !call.method().equals("GET") && !call.method().equals("HEAD");
         // Copies are fetched without a password, so they are no secret.

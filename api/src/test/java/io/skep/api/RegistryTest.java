@@ -219,6 +219,37 @@ class RegistryTest {
     }
 
     @Test
+    void anotherRegistryCannotRedirectAPullHere() throws Exception {
+        docker.ok("tag", "bb", address + "/blog/app:1");
+        docker.ok("push", address + "/blog/app:1");
+        // Not an HttpServer: that would wait for ever on the TLS handshake with which a pull begins.
+        try (ServerSocket other = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> redirect(other));
+            assertThat(docker.run("pull", "localhost:" + other.getLocalPort() + "/blog/app:1")
+                            .err())
+                    .contains("may not redirect to the cluster's registry");
+        }
+    }
+
+    private void redirect(ServerSocket server) {
+        while (!server.isClosed()) {
+            try (Socket client = server.accept()) {
+                byte[] head = new byte[8192];
+                int length = Math.max(0, client.getInputStream().read(head));
+                String[] words = new String(head, 0, length, StandardCharsets.ISO_8859_1).split(" ", 3);
+                if (words.length == 3 && words[1].startsWith("/v2/")) {
+                    client.getOutputStream()
+                            .write(("HTTP/1.1 307 Temporary Redirect\r\nConnection: close\r\nContent-Length: 0\r\n"
+                                            + "Location: http://" + address + words[1] + "\r\n\r\n")
+                                    .getBytes(StandardCharsets.ISO_8859_1));
+                }
+            } catch (IOException _) {
+                // The client has hung up, or the test is over.
+            }
+        }
+    }
+
+    @Test
     void anUnknownUploadIsNotFound() throws Exception {
         String location = send("POST", "/v2/mine/blobs/uploads/", "", new byte[0])
                 .headers()

@@ -28,6 +28,12 @@ import org.jspecify.annotations.Nullable;
  * and tells no progress. containerd's own transfer service does not exist in 1.6.
  */
 public final class Registries {
+    /**
+     * The header on a request that a registry has sent on to another server. The cluster's registry trusts this
+     * process, so it must reject these: any registry could otherwise have its repositories read.
+     */
+    public static final String REDIRECTED_HEADER = "Skep-Redirected";
+
     /** The server behind Docker's own name space. */
     private static final String DEFAULT_SERVER = "registry-1.docker.io";
 

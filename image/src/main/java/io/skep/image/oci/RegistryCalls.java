@@ -266,6 +266,9 @@ final class RegistryCalls {
         if (!ask.headers().containsKey("Accept")) {
             connection.setRequestProperty("Accept", "*/*");
         }
+        if (!RegistryHeaders.isSameServer(endpoint.base(), uri)) {
+            connection.setRequestProperty(Registries.REDIRECTED_HEADER, "1");
+        }
         if (!authorization.isEmpty()) {
             connection.setRequestProperty("Authorization", authorization);
         }

@@ -102,7 +102,7 @@ final class NetworkCheck {
         NetworkNamespace namespace = place.namespace();
         for (SandboxEndpoint endpoint : place.sandbox().getEndpointsList()) {
             LocalNetwork network = networks.byId(endpoint.getNetworkId());
-            if (namespace != null && network != null && network.isBridge()) {
+            if (namespace != null && network != null && network.isBridge() && network.made()) {
                 Bridges.Cable cable = BridgeDriver.cable(network, endpoint);
                 networks.bridges().reconcile(differences, where(place, endpoint), cable, () -> {
                     networks.bridges().plug(namespace, cable);

@@ -98,6 +98,10 @@ public final class Networks implements AutoCloseable {
     private final String tag;
     private final SecureRandom random = new SecureRandom();
     private final ReentrantLock lock = new ReentrantLock();
+
+    /** Networks whose bridge could not be created at the start. Guarded by {@link #lock}. */
+    private final Set<LocalNetwork> unrecovered = new HashSet<>();
+
     private final Path clusterFolder;
     private final DataPathMonitor dataPath;
     private volatile @Nullable ClusterNetworks cluster;
@@ -1110,6 +1114,7 @@ public final class Networks implements AutoCloseable {
                         kept.add(network.link());
                     } catch (IOException e) {
                         LOG.error("The network {} cannot be made: {}", network.name(), e.getMessage());
+                        unrecovered.add(network);
                     }
                 }
             }
@@ -1136,6 +1141,10 @@ public final class Networks implements AutoCloseable {
         try {
             List<String> names = new ArrayList<>();
             boolean six = false;
+            unrecovered.removeIf(each -> each.made() || !byId.containsKey(each.id()));
+            for (LocalNetwork network : unrecovered) {
+                retry(differences, network);
+            }
             for (LocalNetwork network : byId.values()) {
                 if (network.isBridge() && network.made()) {
                     names.add(network.link());
@@ -1152,6 +1161,22 @@ public final class Networks implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    private void retry(Differences differences, LocalNetwork network) throws IOException {
+        String where = "network " + network.name();
+        differences.reconcile(
+                "bridge " + network.link() + " of " + where,
+                () -> {
+                    if (!network.made()) {
+                        differences.add(
+                                where, "the bridge " + network.link() + " was not created", "see the log of skepd");
+                    }
+                },
+                () -> {
+                    make(network);
+                    applyRules();
+                });
     }
 
     private void compareBridge(Differences differences, LocalNetwork network) throws IOException {

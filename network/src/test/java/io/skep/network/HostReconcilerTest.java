@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.SocketTimeoutException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -197,9 +196,8 @@ final class HostReconcilerTest implements ContainerRecords {
 
     @Test
     void aFailedRepairIsAConditionUntilARetrySucceeds() throws Exception {
+        sh(host, "ip link delete shop0; ip link add shop0 type bridge");
         restartWithReconciler();
-        Files.writeString(directory.resolve("batch"), "link delete shop0\nlink add shop0 type bridge\n");
-        sh(host, "ip -batch " + directory.resolve("batch"));
         await("a condition", () -> !conditions.all().isEmpty());
         assertThat(conditions.all().getFirst().condition())
                 .returns(NodeCondition.Type.REPAIR_FAILED, NodeCondition::type)

@@ -32,7 +32,8 @@ final class TlsFailure implements ClientInterceptor {
         reason = null;
         return new ChannelInboundHandlerAdapter() {
             @Override
-            public void handlerAdded(ChannelHandlerContext context) {
+            public void channelActive(ChannelHandlerContext context) {
+                // Not earlier: the handshake also fails when there is no connection, which gRPC explains itself.
                 var _ = context.pipeline()
                         .get(SslHandler.class)
                         .handshakeFuture()
@@ -41,6 +42,7 @@ final class TlsFailure implements ClientInterceptor {
                                 record(handshake.cause());
                             }
                         });
+                context.fireChannelActive();
             }
 
             // With TLS 1.3 the manager rejects this node's certificate after the handshake has ended here.

@@ -1,10 +1,10 @@
 package io.skep.engine.runtime;
 
+import io.skep.common.Capabilities;
 import io.skep.common.EngineException;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Resources;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -65,9 +65,8 @@ public final class HostConfigRules {
 
     private static void capabilities(String field, List<String> names) {
         for (String name : names) {
-            String upper = name.toUpperCase(Locale.ROOT);
-            String whole = upper.startsWith("CAP_") ? upper : "CAP_" + upper;
-            if (!whole.equals("CAP_ALL") && !OciSpecification.EVERY_CAPABILITY.contains(whole)) {
+            String whole = Capabilities.canonical(name);
+            if (!whole.equals(Capabilities.ALL) && !Capabilities.KNOWN.contains(whole)) {
                 throw EngineException.invalid("invalid " + field + ": unknown capability: \"" + whole + "\"");
             }
         }

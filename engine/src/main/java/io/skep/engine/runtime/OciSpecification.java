@@ -4,6 +4,7 @@ import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
 import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;
+import io.skep.common.Capabilities;
 import io.skep.common.Environment;
 import io.skep.common.Mounted;
 import io.skep.engine.file.TreeArchive;
@@ -49,67 +50,6 @@ public final class OciSpecification {
 
     /** The modes in which a container has shared memory of its own. */
     private static final Set<String> SHM_MODES = Set.of("", "private");
-
-    /** The capabilities a container has unless its user says otherwise. */
-    private static final Set<String> CAPABILITIES = Set.of(
-            "CAP_AUDIT_WRITE",
-            "CAP_CHOWN",
-            "CAP_DAC_OVERRIDE",
-            "CAP_FOWNER",
-            "CAP_FSETID",
-            "CAP_KILL",
-            "CAP_MKNOD",
-            "CAP_NET_BIND_SERVICE",
-            "CAP_NET_RAW",
-            "CAP_SETFCAP",
-            "CAP_SETGID",
-            "CAP_SETPCAP",
-            "CAP_SETUID",
-            "CAP_SYS_CHROOT");
-
-    /** All capabilities of Linux 5.9 and later, by their numbers. */
-    static final List<String> EVERY_CAPABILITY = List.of(
-            "CAP_CHOWN",
-            "CAP_DAC_OVERRIDE",
-            "CAP_DAC_READ_SEARCH",
-            "CAP_FOWNER",
-            "CAP_FSETID",
-            "CAP_KILL",
-            "CAP_SETGID",
-            "CAP_SETUID",
-            "CAP_SETPCAP",
-            "CAP_LINUX_IMMUTABLE",
-            "CAP_NET_BIND_SERVICE",
-            "CAP_NET_BROADCAST",
-            "CAP_NET_ADMIN",
-            "CAP_NET_RAW",
-            "CAP_IPC_LOCK",
-            "CAP_IPC_OWNER",
-            "CAP_SYS_MODULE",
-            "CAP_SYS_RAWIO",
-            "CAP_SYS_CHROOT",
-            "CAP_SYS_PTRACE",
-            "CAP_SYS_PACCT",
-            "CAP_SYS_ADMIN",
-            "CAP_SYS_BOOT",
-            "CAP_SYS_NICE",
-            "CAP_SYS_RESOURCE",
-            "CAP_SYS_TIME",
-            "CAP_SYS_TTY_CONFIG",
-            "CAP_MKNOD",
-            "CAP_LEASE",
-            "CAP_AUDIT_WRITE",
-            "CAP_AUDIT_CONTROL",
-            "CAP_SETFCAP",
-            "CAP_MAC_OVERRIDE",
-            "CAP_MAC_ADMIN",
-            "CAP_SYSLOG",
-            "CAP_WAKE_ALARM",
-            "CAP_BLOCK_SUSPEND",
-            "CAP_AUDIT_READ",
-            "CAP_PERFMON",
-            "CAP_BPF",
-            "CAP_CHECKPOINT_RESTORE");
 
     private static final List<String> MASKED_PATHS = withThrottleCounters(
             "/proc/acpi",
@@ -283,33 +223,28 @@ public final class OciSpecification {
     /** Returns the capabilities that are left after {@code --cap-drop} and {@code --cap-add}, sorted. */
     static Collection<String> capabilities(HostConfig host, long given) {
         List<String> known = new ArrayList<>();
-        for (int i = 0; i < EVERY_CAPABILITY.size(); i++) {
+        for (int i = 0; i < Capabilities.KNOWN.size(); i++) {
             if ((given >>> i & 1) != 0) {
-                known.add(EVERY_CAPABILITY.get(i));
+                known.add(Capabilities.KNOWN.get(i));
             }
         }
         if (host.getPrivileged()) {
             return new TreeSet<>(known);
         }
         List<String> add =
-                host.getCapAddList().stream().map(OciSpecification::capability).toList();
+                host.getCapAddList().stream().map(Capabilities::canonical).toList();
         List<String> drop =
-                host.getCapDropList().stream().map(OciSpecification::capability).toList();
+                host.getCapDropList().stream().map(Capabilities::canonical).toList();
         Set<String> granted = new TreeSet<>();
-        if (add.contains("CAP_ALL")) {
+        if (add.contains(Capabilities.ALL)) {
             granted.addAll(known);
-        } else if (!drop.contains("CAP_ALL")) {
-            granted.addAll(CAPABILITIES);
+        } else if (!drop.contains(Capabilities.ALL)) {
+            granted.addAll(Capabilities.DEFAULT);
         }
         drop.forEach(granted::remove);
         granted.addAll(add);
         granted.retainAll(known);
         return granted;
-    }
-
-    private static String capability(String name) {
-        String upper = name.toUpperCase(Locale.ROOT);
-        return upper.startsWith("CAP_") ? upper : "CAP_" + upper;
     }
 
     private static List<Map<String, Object>> mounts(HostConfig host, Surroundings around) {

@@ -52,7 +52,16 @@ class InstallTest {
 
             upgradeKeepsContainersAndSettings(board);
 
-            board.shell("dpkg --purge skep").expect();
+            warningsHaveTheirPriorityInTheJournal(board);
+            aShutdownStopsContainersAndTheNextStartBringsThemBack(board);
+
+            // Containers outlive a stopped daemon, and the purge stops them all the same.
+            assertThat(board.shell("systemctl stop skepd.{socket,service}; dpkg --purge skep")
+                            .expect())
+                    .contains("skep: stopping all containers");
+            assertThat(board.shell("pgrep -a '^(containerd|httpd)' || nft list tables")
+                            .expect())
+                    .isEmpty();
             assertThat(board.shell("systemctl is-active skepd.{socket,service}").out())
                     .isEqualTo("inactive\ninactive\n");
             assertThat(board.shell(
@@ -61,6 +70,44 @@ class InstallTest {
                     .isEmpty();
             assertThat(board.folder().resolve("data")).isNotEmptyDirectory();
         }
+    }
+
+    private static void warningsHaveTheirPriorityInTheJournal(DebianBoard board) {
+        board.shell("echo { >/etc/skep/daemon.json; systemctl reload skepd").expect();
+        String warnings = "journalctl -u skepd -p warning -o cat";
+        Await.until(
+                "the journal has the warning",
+                Swarm.SOON,
+                () -> board.shell(warnings).out().contains("level=warning msg=\"configuration not reloaded"),
+                () -> board.shell("journalctl -u skepd").out());
+        assertThat(board.shell(warnings).out()).doesNotContain("level=info", "<4>");
+        board.shell("echo {} >/etc/skep/daemon.json").expect();
+    }
+
+    /** A real shutdown, which a unit that stops after skepd holds up until it is cancelled. */
+    private static void aShutdownStopsContainersAndTheNextStartBringsThemBack(DebianBoard board) {
+        String script = "trap 'sleep 0.5; echo flushed; exit 0' USR1; echo up; httpd -f -h /etc & wait";
+        board.docker("run", "-d", "--name=db", "-p=8080:80", "--restart=unless-stopped", "--stop-signal=USR1", "bb:1", "sh", "-c", script)
+                .expect();
+        Await.untilEquals(
+                "db runs", Swarm.SOON, "up", () -> board.docker("logs", "db").expect());
+        board.shell("""
+                systemd-run --unit=hold -p Before=skepd.service -p RemainAfterExit=yes -p ExecStop='/bin/sleep 600' true
+                printf '[Unit]\\nDefaultDependencies=no\\nRequires=shutdown.target' >/run/systemd/system/off.target
+                systemctl start --no-block off.target
+                """).expect();
+        Await.untilEquals(
+                "skepd has stopped",
+                Swarm.SOON,
+                "inactive\n",
+                () -> board.shell("systemctl is-active skepd").out());
+        assertThat(board.shell("pgrep -a httpd").out()).isEmpty();
+        board.shell("systemctl cancel; systemctl kill hold; systemctl start skepd ssh").expect();
+        Await.untilEquals(
+                "db runs again",
+                Swarm.SOON,
+                "up\nflushed\nup",
+                () -> board.docker("logs", "db").expect());
     }
 
     private static void upgradeKeepsContainersAndSettings(DebianBoard board) {

@@ -87,7 +87,17 @@ class InstallTest {
     /** A real shutdown, which a unit that stops after skepd holds up until it is cancelled. */
     private static void aShutdownStopsContainersAndTheNextStartBringsThemBack(DebianBoard board) {
         String script = "trap 'sleep 0.5; echo flushed; exit 0' USR1; echo up; httpd -f -h /etc & wait";
-        board.docker("run", "-d", "--name=db", "-p=8080:80", "--restart=unless-stopped", "--stop-signal=USR1", "bb:1", "sh", "-c", script)
+        board.docker(
+                        "run",
+                        "-d",
+                        "--name=db",
+                        "-p=8080:80",
+                        "--restart=unless-stopped",
+                        "--stop-signal=USR1",
+                        "bb:1",
+                        "sh",
+                        "-c",
+                        script)
                 .expect();
         Await.untilEquals(
                 "db runs", Swarm.SOON, "up", () -> board.docker("logs", "db").expect());
@@ -102,7 +112,8 @@ class InstallTest {
                 "inactive\n",
                 () -> board.shell("systemctl is-active skepd").out());
         assertThat(board.shell("pgrep -a httpd").out()).isEmpty();
-        board.shell("systemctl cancel; systemctl kill hold; systemctl start skepd ssh").expect();
+        board.shell("systemctl cancel; systemctl kill hold; systemctl start skepd ssh")
+                .expect();
         Await.untilEquals(
                 "db runs again",
                 Swarm.SOON,

@@ -60,6 +60,12 @@ final class TaskReaper implements Loop {
             }
             considerStart(task, state);
         }
+        // Another version may allow fewer restarts, or run a job again: what was kept for either may go.
+        if (event.before() instanceof Service before
+                && event.after() instanceof Service after
+                && !before.getSpecVersion().equals(after.getSpecVersion())) {
+            dirty.addAll(slots.of(after.getId()));
+        }
         Event<Cluster> cluster = event.as(Kind.CLUSTER);
         if (cluster != null && cluster.after() != null && cluster.before() != null) {
             historyLimitChanged |= historyLimit(cluster.object()) != historyLimit(cluster.before());

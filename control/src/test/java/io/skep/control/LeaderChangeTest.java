@@ -1,23 +1,23 @@
 package io.skep.control;
 
-import io.skep.wire.NodeSpec.Availability;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.store.Kind;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
-import java.time.Duration;
-import io.skep.wire.UpdateConfig.FailureAction;
 import io.skep.wire.GlobalJob;
 import io.skep.wire.JobStatus;
-import io.skep.store.Kind;
-import java.util.List;
+import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.UpdateConfig.FailureAction;
 import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.UpdateStatus.UpdateState;
-import static org.assertj.core.api.Assertions.assertThat;
-
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What happens to tasks does not depend on whether leadership moves. */
@@ -97,7 +97,10 @@ class LeaderChangeTest {
     }
 
     private static void limitRestarts(ServiceSpec.Builder spec, int attempts) {
-        spec.getTaskBuilder().getRestartBuilder().setCondition(RestartCondition.ON_FAILURE).setMaxAttempts(attempts);
+        spec.getTaskBuilder()
+                .getRestartBuilder()
+                .setCondition(RestartCondition.ON_FAILURE)
+                .setMaxAttempts(attempts);
     }
 
     private List<Task> wantedInFirstSlot() {

@@ -5,6 +5,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Transaction;
 import io.skep.wire.Task;
+import io.skep.wire.TaskState;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.time.Instant;
@@ -131,8 +132,16 @@ final class Leaks {
             return;
         }
         fresh.step(transaction, now, List.of());
-        if (!transaction.isEmpty()) {
-            Event<?> first = transaction.events().getFirst();
+        // Of several networks that are full, a task may name any.
+        Event<?> first = transaction.events().stream()
+                .filter(event -> !(event.before() instanceof Task before
+                        && Tasks.is(before, TaskState.NEW)
+                        && event.after() instanceof Task after
+                        && Tasks.is(after, TaskState.NEW)
+                        && Tasks.isWanted(after)))
+                .findFirst()
+                .orElse(null);
+        if (first != null) {
             throw world.verdict()
                     .broken(
                             "a new leader finds nothing to do",

@@ -81,7 +81,11 @@ final class Mix {
         /** Operations on containers fail for a while, hang, or ignore that they are cancelled. */
         ENGINE_TROUBLE,
         /** An operation or fault follows the one before within moments. */
-        BURSTS
+        BURSTS,
+        /**
+         * Reservations so large that one or two tasks fill a node; only where the focus does not need tasks that run.
+         */
+        LARGE_RESERVATIONS
     }
 
     private static final int[] PERCENTS = {0, 0, 25, 80};
@@ -145,6 +149,7 @@ final class Mix {
             case UPDATES -> common(Feature.FITS_ANYWHERE, Feature.UPDATE_POLICIES);
             case HISTORY, JOBS, AGENTS -> common(Feature.FITS_ANYWHERE);
             case ALLOCATION -> common(Feature.NETWORKS);
+            case NODES, EVERYTHING -> common(Feature.LARGE_RESERVATIONS);
             default -> {}
         }
     }

@@ -7,6 +7,7 @@ import io.skep.wire.EndpointSpec;
 import io.skep.wire.IPAMConfig;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.PortConfig;
+import io.skep.wire.Resources;
 import io.skep.wire.RestartPolicy;
 import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.ServiceSpec;
@@ -52,6 +53,17 @@ final class Variations {
         }
         if (mix.has(Feature.DNS_ROUND_ROBIN, random)) {
             switchResolution(spec);
+        }
+        boolean crowded =
+                mix.focus == Mix.Focus.NODES || mix.focus == Mix.Focus.EVERYTHING || mix.focus == Mix.Focus.REQUESTS;
+        if (crowded && mix.has(Feature.LARGE_RESERVATIONS, random)) {
+            Resources.Builder reserved =
+                    spec.getTaskBuilder().getResourcesBuilder().getReservationsBuilder();
+            if (random.nextInt(3) == 0) {
+                reserved.setNanoCpus(1_500_000_000L);
+            } else {
+                reserved.setMemoryBytes((3L + random.nextInt(3)) << 30);
+            }
         }
     }
 

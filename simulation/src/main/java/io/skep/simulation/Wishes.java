@@ -254,7 +254,7 @@ final class Wishes {
         if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
             return;
         }
-        EndpointSpec.Builder endpoint = spec.getEndpointBuilder().clearPorts();
+        EndpointSpec.Builder endpoint = spec.getEndpointBuilder().clearPorts().clearMode();
         boolean host = random.nextInt(4) == 0;
         int count = random.nextInt(3);
         for (int i = 0; i < count; i++) {

@@ -81,7 +81,6 @@ final class RaftCore {
     static final int CHANGES_MAX = 64;
     static final long APPLY_WINDOW_BYTES = 4 << 20;
 
-    private static final int APPEND_BYTES = 512 << 10;
     private static final long APPLY_BYTES = 1 << 20;
     private static final int STALL_MILLIS = 200;
     private static final int DISK_RETRY_MILLIS = 1000;
@@ -501,7 +500,13 @@ final class RaftCore {
 
     private void tick() {
         if (role == Role.LEADER) {
-            if (!quorumHeardSince(now - timing.electionMaxMillis())) {
+            if (quorumHeardSince(now - timing.electionMaxMillis())) {
+                postponed = false;
+            } else if (now - heartbeatMillis > STALL_MILLIS && !postponed) {
+                // This process was stalled and sent no heartbeats, so the others get time to answer one.
+                postponed = true;
+                electionMillis = now + timing.electionMaxMillis();
+            } else if (!postponed || now >= electionMillis) {
                 note(true, "no majority of managers answers: this one stops leading");
                 becomeFollower(term, null);
             }
@@ -517,6 +522,13 @@ final class RaftCore {
             } else {
                 if (role != Role.FOLLOWER) {
                     attempts++;
+                } else if (leader != null) {
+                    note(
+                            false,
+                            "raft: starting an election: "
+                                    + (contacted
+                                            ? "no message from leader " + leader + " for " + (now - contactMillis) + " ms"
+                                            : "the connection to leader " + leader + " was closed"));
                 }
                 askWhetherToStand();
             }
@@ -670,6 +682,7 @@ final class RaftCore {
     private void becomeLeader() {
         role = Role.LEADER;
         leader = self;
+        postponed = false;
         attempts = 0;
         round = 0;
         peers.clear();
@@ -989,7 +1002,7 @@ final class RaftCore {
                 beginSnapshot(peer);
                 return;
             }
-            List<RaftEntry> entries = log.slice(peer.next, last, APPEND_BYTES);
+            List<RaftEntry> entries = log.slice(peer.next, last, limits.appendBytes());
             RaftAppend.Builder append = RaftAppend.newBuilder()
                     .setRound(round)
                     .setCommit(commit)

@@ -29,4 +29,9 @@ public record RaftLimits(
             throw new IllegalArgumentException("limits must be positive");
         }
     }
+
+    /** Returns the size of the entries in one message. It scales with the segments, so small limits split appends too. */
+    long appendBytes() {
+        return segmentBytes / 8;
+    }
 }

@@ -72,6 +72,27 @@ final class MemoryDisk implements Disk {
         }
     }
 
+    /** Returns whether a power cut would leave the log's files as they are. */
+    boolean isLogSynced() {
+        return names.entrySet().stream()
+                .filter(file -> file.getKey().startsWith("log-"))
+                .allMatch(file -> file.getValue().equals(durableNames.get(file.getKey()))
+                        && file.getValue().synced == file.getValue().bytes.length);
+    }
+
+    /** Returns a disk with only the synced names and bytes of this one. */
+    MemoryDisk syncedCopy() {
+        MemoryDisk copy = new MemoryDisk(random);
+        durableNames.forEach((name, content) -> {
+            Content kept = new Content();
+            // Bytes are never changed in place, so they can be shared.
+            kept.bytes = content.synced == content.bytes.length ? content.bytes : Arrays.copyOf(content.bytes, content.synced);
+            kept.synced = content.synced;
+            copy.names.put(name, kept);
+        });
+        return copy;
+    }
+
     byte[] bytes(String name) {
         return content(name).bytes.clone();
     }

@@ -1,5 +1,7 @@
 package io.skep.raft;
 
+import java.util.Arrays;
+import java.util.SplittableRandom;
 import com.google.protobuf.ByteString;
 import io.skep.raft.Effect.Apply;
 import io.skep.raft.Effect.Completed;
@@ -28,23 +30,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster under virtual time, decided by a seed: messages are lost, repeated, late and overtaken, links break one
- * way, power fails in the middle of a write, disks are slow or full, a directory is lost, members come and go,
- * leadership is handed over; and after each step what Raft promises is checked.
+ * A cluster under virtual time, decided by a seed. It suffers the faults of a {@link FaultMix}, and {@link RaftSafety}
+ * checks each step. At the end all faults are removed, and the cluster must converge.
  *
  * <p>{@code java io.skep.raft.RaftSimulation FIRST_SEED COUNT [trace]} runs many or shows one.
  */
 final class RaftSimulation {
     private static final RaftLimits LIMITS = new RaftLimits(25, 16 << 10, 6, 4 << 10, 1 << 20, 3000);
+    private static final long FIRST_FAULT_MILLIS = 3000;
     private static final long FAULTS_MILLIS = 15_000;
     private static final long END_MILLIS = 35_000;
 
     private record Event(long at, long order, Runnable what) {}
 
-    private record Committed(long term, RaftEntryType type, ByteString data) {}
-
-    /** What a user waits for. */
-    private record Ticket(String value, Set<String> mustSee) {}
+    /**
+     * What a user waits for.
+     *
+     * @param value of a proposal, or empty
+     * @param mustSee the commit index when a read began, or 0
+     */
+    private record Ticket(String value, long mustSee) {}
 
     private final long seed;
     private final Random random;
@@ -52,8 +57,8 @@ final class RaftSimulation {
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
     private final Map<String, Machine> machines = new TreeMap<>();
-    private final Map<Long, String> leaders = new HashMap<>();
-    private final Map<Long, Committed> committed = new TreeMap<>();
+    private final RaftSafety safety = new RaftSafety();
+    private final FaultMix mix;
     private final Set<String> acknowledged = new HashSet<>();
     private final Set<String> blocked = new HashSet<>();
     private final Map<Long, Integer> proposedInTerm = new HashMap<>();
@@ -62,13 +67,14 @@ final class RaftSimulation {
     private int values;
     private boolean faults = true;
     private boolean wiped;
+    private boolean removed;
     private int eventsNow;
     private int reads;
-    private int elections;
 
     RaftSimulation(long seed, boolean trace) {
         this.seed = seed;
-        this.random = new Random(seed);
+        this.random = new Random(new SplittableRandom(seed).nextLong());
+        this.mix = FaultMix.draw(random);
         this.trace = trace;
     }
 
@@ -77,13 +83,13 @@ final class RaftSimulation {
         try {
             simulate();
             return "seed " + seed + ": " + acknowledged.size() + " of " + values + " values acknowledged, " + reads
-                    + " reads, " + elections + " elections, " + committed.size() + " entries";
+                    + " reads, " + safety.elections() + " elections, " + safety.commitIndex() + " entries";
         } catch (RuntimeException | IOException | AssertionError e) {
             throw new AssertionError("seed " + seed + " at " + now + " ms: " + e.getMessage(), e);
         }
     }
 
-    private void simulate() throws IOException {
+    private void form() {
         for (String id : List.of("a", "b", "c")) {
             machines.put(id, new Machine(id));
         }
@@ -92,8 +98,12 @@ final class RaftSimulation {
         machine("c").boot(RaftFiles::join);
         at(500, () -> add("b"));
         at(510, () -> add("c"));
+    }
+
+    private void simulate() throws IOException {
+        form();
         at(1000, this::work);
-        at(3000, this::trouble);
+        at(FIRST_FAULT_MILLIS, this::trouble);
         at(FAULTS_MILLIS, this::heal);
         letHappen();
         checkEnd();
@@ -125,6 +135,21 @@ final class RaftSimulation {
         });
         letHappen();
         checkEnd();
+    }
+
+    /** All managers stall at once, as on a paused virtual machine or a swapping host. Returns the later elections. */
+    int electionsAfterStall() throws IOException {
+        faults = false;
+        form();
+        int[] before = new int[1];
+        at(FIRST_FAULT_MILLIS + random.nextInt(1000), () -> {
+            before[0] = safety.elections();
+            long until = now + 1300 + random.nextInt(3000);
+            machines.values().forEach(machine -> machine.stalledUntil = until);
+        });
+        letHappen();
+        checkEnd();
+        return safety.elections() - before[0];
     }
 
     private void letHappen() {
@@ -180,8 +205,8 @@ final class RaftSimulation {
                 }
             }
         }
-        if (random.nextInt(3) == 0) {
-            anyMachine().read();
+        if (random.nextInt(2) == 0) {
+            target().read();
         }
         if (now < END_MILLIS - 12_000) {
             after(10 + random.nextInt(60), this::work);
@@ -210,71 +235,106 @@ final class RaftSimulation {
 
     // Trouble
 
+    /** Returns any machine, but one that believes to lead more often than the others. */
+    private Machine target() {
+        List<Machine> leading = machines.values().stream().filter(Machine::leads).toList();
+        return leading.isEmpty() || random.nextBoolean() ? anyMachine() : leading.get(random.nextInt(leading.size()));
+    }
+
+    /** The cluster forms undisturbed. */
+    private boolean isFaulty() {
+        return faults && now >= FIRST_FAULT_MILLIS;
+    }
+
     private void trouble() {
-        if (!faults) {
-            return;
+        if (faults) {
+            inject(target());
+            after(20 + random.nextInt(mix.pauseMillisMax()), this::trouble);
         }
-        Machine machine = anyMachine();
-        switch (random.nextInt(14)) {
-            case 0, 1, 2 -> machine.crash(random.nextBoolean());
-            case 3 -> machine.disk.losePowerAfter(random.nextInt(12));
-            case 4, 5 -> {
-                Machine other = anyMachine();
-                blocked.add(machine.id + ">" + other.id);
-                trace("cut " + machine.id + ">" + other.id);
-                if (random.nextBoolean()) {
-                    blocked.add(other.id + ">" + machine.id);
+    }
+
+    /** Sometimes injects a fault right after a critical step, which faults at random times seldom hit. */
+    private void ambush(Machine machine) {
+        if (now > FIRST_FAULT_MILLIS && random.nextInt(mix.ambushOneIn()) == 0) {
+            after(random.nextInt(8), () -> {
+                if (faults) {
+                    inject(random.nextInt(4) == 0 ? anyMachine() : machine);
                 }
-            }
-            case 6 -> {
-                trace("isolate " + machine.id);
-                for (String other : machines.keySet()) {
-                    blocked.add(machine.id + ">" + other);
-                    blocked.add(other + ">" + machine.id);
-                }
-            }
-            case 7, 8 -> blocked.clear();
-            case 9 -> {
+            });
+        }
+    }
+
+    private void inject(Machine machine) {
+        FaultMix.Fault fault = mix.faults().get(random.nextInt(mix.faults().size()));
+        trace(fault + " " + machine.id);
+        switch (fault) {
+            case CRASH -> machine.crash(random.nextBoolean());
+            case CRASH_IN_WRITE -> machine.disk.losePowerAfter(random.nextInt(12));
+            case CUT -> blocked.add(machine.id + ">" + anyMachine().id);
+            case ISOLATE -> split(Set.of(machine.id));
+            case SPLIT -> split(Set.copyOf(List.of(machine.id, anyMachine().id)));
+            case RECONNECT -> blocked.clear();
+            case STALL -> machine.stalledUntil = Math.max(machine.stalledUntil, now + random.nextInt(2000));
+            case SLOW_DISK -> {
                 machine.slowMillis = random.nextInt(400);
                 after(2000, () -> machine.slowMillis = 0);
             }
-            case 10 -> {
-                trace("disk of " + machine.id + " is full");
+            case SLOW_ELECTION -> {
+                // Votes that take longer than a round lead to split votes, and to answers for earlier terms.
+                for (Machine each : machines.values()) {
+                    each.slowMillis = random.nextInt(900);
+                    after(3000, () -> each.slowMillis = 0);
+                    each.input(new Input.Disconnected(machine.id));
+                }
+                machine.crash(false);
+            }
+            case FULL_DISK -> {
                 machine.disk.full(true);
                 after(500 + random.nextInt(3000), () -> machine.disk.full(false));
             }
-            case 11 -> {
-                if (machines.size() < 5) {
-                    String id = String.valueOf((char) ('a' + machines.size()));
-                    machines.put(id, new Machine(id));
-                    machine(id).boot(RaftFiles::join);
-                    add(id);
-                } else if (random.nextBoolean()) {
-                    remove(machine.id);
-                } else {
-                    add(machine.id);
+            case MEMBERSHIP -> {
+                for (int changes = 1 + random.nextInt(2); changes > 0; changes--) {
+                    changeMembership(anyMachine());
                 }
             }
-            case 12 -> {
-                if (machine.core != null) {
-                    machine.input(new Input.Transfer(machine.ticket()));
-                }
-            }
-            default -> {
-                // More than one lost directory is more than a log can stand.
-                if (!wiped && random.nextInt(3) == 0 && !machine.id.equals("a")) {
-                    wiped = true;
-                    trace("wipe " + machine.id);
-                    machine.crash(true);
-                    machine.disk.wipe();
-                } else {
-                    for (Machine other : machines.values()) {
-                        other.input(new Input.Disconnected(machine.id));
-                    }
+            case TRANSFER -> machine.input(new Input.Transfer(machine.ticket()));
+            case DISCONNECT -> machines.values().forEach(other -> other.input(new Input.Disconnected(machine.id)));
+            case WIPE -> wipe(machine);
+        }
+    }
+
+    private void split(Set<String> side) {
+        for (String one : side) {
+            for (String other : machines.keySet()) {
+                if (!side.contains(other)) {
+                    blocked.add(one + ">" + other);
+                    blocked.add(other + ">" + one);
                 }
             }
         }
-        after(50 + random.nextInt(800), this::trouble);
+    }
+
+    private void changeMembership(Machine machine) {
+        if (machines.size() < 5 && random.nextBoolean()) {
+            String id = String.valueOf((char) ('a' + machines.size()));
+            machines.put(id, new Machine(id));
+            machine(id).boot(RaftFiles::join);
+            add(id);
+        } else if (random.nextBoolean() && !wiped) {
+            removed = true;
+            remove(machine.id);
+        } else {
+            add(machine.id);
+        }
+    }
+
+    /** A cluster survives one lost directory, and only if the other voters are a majority. */
+    private void wipe(Machine machine) {
+        if (!wiped && !removed) {
+            wiped = true;
+            machine.crash(true);
+            machine.disk.wipe();
+        }
     }
 
     private void heal() {
@@ -285,6 +345,7 @@ final class RaftSimulation {
             machine.disk.full(false);
             machine.disk.losePowerAfter(-1);
             machine.slowMillis = 0;
+            machine.stalledUntil = 0;
             if (machine.core == null) {
                 machine.boot(RaftFiles::join);
             }
@@ -293,57 +354,7 @@ final class RaftSimulation {
 
     // Checks
 
-    private void checkLeader(Machine machine, RaftCore core) {
-        if (core.role() != RaftCore.Role.LEADER) {
-            return;
-        }
-        String known = leaders.putIfAbsent(core.term(), machine.id);
-        if (known == null) {
-            elections++;
-            RaftLog log = core.log();
-            for (Map.Entry<Long, Committed> entry : committed.entrySet()) {
-                if (entry.getKey() > log.startIndex()
-                        && log.term(entry.getKey()) != entry.getValue().term()) {
-                    throw new AssertionError("the leader " + machine.id + " of term " + core.term()
-                            + " lacks the committed entry " + entry.getKey());
-                }
-            }
-        } else if (!known.equals(machine.id)) {
-            throw new AssertionError(known + " and " + machine.id + " both lead in term " + core.term());
-        }
-    }
-
-    private void checkApplied(Machine machine, RaftEntry entry) {
-        Committed now = new Committed(entry.getTerm(), entry.getType(), entry.getData());
-        Committed before = committed.putIfAbsent(entry.getIndex(), now);
-        if (before != null && !before.equals(now)) {
-            throw new AssertionError(machine.id + " applied " + entry + " where another applied " + before);
-        }
-    }
-
-    private void checkLogs() {
-        List<RaftCore> cores = machines.values().stream()
-                .map(machine -> machine.core)
-                .filter(core -> core != null)
-                .toList();
-        for (RaftCore one : cores) {
-            for (RaftCore other : cores) {
-                boolean agreed = false;
-                long last = Math.min(one.log().lastIndex(), other.log().lastIndex());
-                long first = Math.max(one.log().startIndex(), other.log().startIndex());
-                for (long index = last; index > first; index--) {
-                    boolean same = one.log().term(index) == other.log().term(index);
-                    if (agreed && !same) {
-                        throw new AssertionError("logs agree after index " + index + " but not there");
-                    }
-                    agreed |= same;
-                }
-            }
-        }
-    }
-
     private void checkEnd() {
-        checkLogs();
         List<ByteString> longest = List.of();
         for (Machine machine : machines.values()) {
             List<ByteString> entries = machine.state.entries();
@@ -414,11 +425,43 @@ final class RaftSimulation {
         private long wakeAt = Long.MAX_VALUE;
         private final Map<Long, Ticket> tickets = new HashMap<>();
         private long lastTicket;
+        private long applied;
+        private long stalledUntil;
+        private final List<Runnable> afterStall = new ArrayList<>();
+        private StableLog stable;
 
         private Machine(String id) {
             this.id = id;
             this.address = id + ":1";
             this.disk = new MemoryDisk(random);
+            this.stable = StableLog.of(disk);
+        }
+
+        private boolean leads() {
+            RaftCore running = core;
+            return running != null && running.role() == RaftCore.Role.LEADER;
+        }
+
+        /** Reading the files is slow, so a plain append that left nothing unsynced is mostly taken at its word. */
+        private void updateStable(List<DiskEffect> work, List<Input> results) {
+            List<Effect.Persist> writes = work.stream()
+                    .filter(Effect.Persist.class::isInstance)
+                    .map(Effect.Persist.class::cast)
+                    .toList();
+            boolean plain = results.stream().allMatch(result -> result instanceof Input.Persisted || result instanceof Input.ChunkRead)
+                    && disk.isLogSynced()
+                    && writes.stream().allMatch(write -> write.hardState() == null && write.entries().stream().allMatch(entry -> entry.getIndex() > stable.lastIndex()))
+                    && results.stream().anyMatch(Input.Persisted.class::isInstance) == !writes.isEmpty();
+            if (plain && random.nextInt(100) > 0) {
+                stable = stable.after(writes);
+            } else {
+                readStable();
+            }
+        }
+
+        private void readStable() {
+            stable = StableLog.of(disk);
+            safety.synced(id, stable);
         }
 
         private boolean ready() {
@@ -436,15 +479,14 @@ final class RaftSimulation {
                 RaftFiles.Opened opened = opener.open(
                         disk, new RaftSettings(id, address, Path.of(id), new TestKeys(), RaftTiming.DEFAULT, LIMITS));
                 state = new ListState();
+                applied = 0;
+                readStable();
                 snapshots = opened.snapshots();
                 worker = new DiskWorker(opened.logFiles(), opened.snapshots());
                 if (opened.snapshot().getIndex() > 0) {
-                    try (SnapshotFiles.Reader reader =
-                            opened.snapshots().read(opened.snapshot().getIndex())) {
-                        state.restore(reader);
-                    }
+                    restore(opened.snapshot().getIndex());
                 }
-                core = new RaftCore(
+                RaftCore started = new RaftCore(
                         id,
                         address,
                         RaftTiming.DEFAULT,
@@ -454,16 +496,18 @@ final class RaftSimulation {
                         opened.log(),
                         opened.snapshot(),
                         now);
+                core = started;
+                safety.started(id, started, stable);
                 trace("boot " + id + " in term " + opened.hardState().getTerm() + " with entries to "
                         + opened.log().lastIndex());
                 step(List.of());
             } catch (MemoryDisk.PowerLoss e) {
-                crash(true);
+                crash(random.nextBoolean());
             } catch (IOException e) {
                 if (String.valueOf(e.getMessage()).contains("No space")) {
                     after(300, () -> bootAgain());
                 } else {
-                    throw new AssertionError(id + " does not start again: " + e.getMessage(), e);
+                    throw RaftSafety.broken(RaftSafety.Rule.PERSISTENCE, id + " does not start again: " + e.getMessage());
                 }
             }
         }
@@ -483,6 +527,8 @@ final class RaftSimulation {
             diskWork.clear();
             diskBusy = false;
             tickets.clear();
+            afterStall.clear();
+            stalledUntil = 0;
             wakeAt = Long.MAX_VALUE;
             disk.losePowerAfter(-1);
             if (power) {
@@ -493,30 +539,30 @@ final class RaftSimulation {
                     after(1, () -> other.input(new Input.Disconnected(id)));
                 }
             }
-            after(random.nextInt(3000), this::bootAgain);
+            after(random.nextInt(mix.restartMillisMax()), this::bootAgain);
         }
 
         private long ticket() {
-            tickets.put(++lastTicket, new Ticket("", Set.of()));
+            tickets.put(++lastTicket, new Ticket("", 0));
             return lastTicket;
         }
 
         private void propose() {
             RaftCore running = core;
-            if (running == null) {
+            if (running == null || now < stalledUntil || !afterStall.isEmpty()) {
                 return;
             }
             long term = running.term();
             int number = proposedInTerm.merge(term, 1, Integer::sum) - 1;
             String value = term + "-" + number + "-" + "x".repeat(random.nextInt(200));
             values++;
-            tickets.put(++lastTicket, new Ticket(value, Set.of()));
+            tickets.put(++lastTicket, new Ticket(value, 0));
             input(new Input.Propose(lastTicket, term, ByteString.copyFromUtf8(value)));
         }
 
         private void read() {
             if (core != null) {
-                tickets.put(++lastTicket, new Ticket("", Set.copyOf(acknowledged)));
+                tickets.put(++lastTicket, new Ticket("", safety.commitIndex()));
                 input(new Input.Read(lastTicket));
             }
         }
@@ -532,12 +578,24 @@ final class RaftSimulation {
             if (running == null) {
                 return;
             }
-            for (Effect effect : running.step(now, inputs)) {
-                perform(effect);
+            if (now < stalledUntil) {
+                if (afterStall.isEmpty()) {
+                    later(stalledUntil - now, Machine::resume);
+                }
+                afterStall.add(() -> step(inputs));
+                return;
             }
-            checkLeader(this, running);
-            if (random.nextInt(50) == 0) {
-                checkLogs();
+            if (!afterStall.isEmpty()) {
+                resume();
+            }
+            RaftSafety.Before before = RaftSafety.Before.of(running);
+            List<Effect> effects = running.step(now, inputs);
+            safety.stepped(id, before, inputs, running, stable);
+            effects.forEach(this::perform);
+            if (before.leader() != leads()
+                    || !before.hardState().equals(running.hardState())
+                    || !before.membership().equals(running.log().membership().toWire())) {
+                ambush(this);
             }
             long deadline = Math.max(running.deadline(), now);
             if (deadline < wakeAt || wakeAt <= now) {
@@ -552,9 +610,18 @@ final class RaftSimulation {
             }
         }
 
+        private void resume() {
+            List<Runnable> waiting = List.copyOf(afterStall);
+            afterStall.clear();
+            waiting.forEach(Runnable::run);
+        }
+
         private void perform(Effect effect) {
             switch (effect) {
-                case Send send -> deliver(send);
+                case Send send -> {
+                    safety.sent(id, send.message(), stable);
+                    deliver(send);
+                }
                 case Note note -> trace(id + ": " + note.text());
                 case DiskEffect work -> {
                     diskWork.add(work);
@@ -562,7 +629,8 @@ final class RaftSimulation {
                 }
                 case Apply apply -> {
                     for (RaftEntry entry : apply.entries()) {
-                        checkApplied(this, entry);
+                        safety.applied(id, applied, entry);
+                        applied = entry.getIndex();
                         if (entry.getType() == RaftEntryType.RAFT_ENTRY_TYPE_DATA) {
                             state.apply(entry.getIndex(), entry.getData());
                         }
@@ -570,9 +638,12 @@ final class RaftSimulation {
                     long index = apply.entries().getLast().getIndex();
                     later(random.nextInt(5), machine -> machine.input(new Input.Applied(index)));
                 }
-                case Restore restore -> restore(restore.index());
+                case Restore restore -> {
+                    restore(restore.index());
+                    later(random.nextInt(5), machine -> machine.input(new Input.Applied(restore.index())));
+                }
                 case TakeSnapshot take -> takeSnapshot(take);
-                case Completed completed -> completed(completed.ticket());
+                case Completed completed -> completed(completed.ticket(), completed.index());
                 case Failed failed -> tickets.remove(failed.ticket());
                 case LeadershipChanged changed ->
                     trace(id + ": term " + changed.term() + " leader " + changed.leader() + " ready "
@@ -590,20 +661,17 @@ final class RaftSimulation {
             });
         }
 
-        private void completed(long number) {
+        private void completed(long number, long index) {
             Ticket ticket = tickets.remove(number);
             if (ticket == null) {
                 return;
             }
             if (!ticket.value().isEmpty()) {
+                safety.proposalCompleted(id, index, ticket.value());
                 acknowledged.add(ticket.value());
-            } else if (!ticket.mustSee().isEmpty()) {
+            } else if (ticket.mustSee() > 0) {
                 reads++;
-                Set<String> seen = new HashSet<>();
-                state.entries().forEach(entry -> seen.add(entry.toStringUtf8()));
-                if (!seen.containsAll(ticket.mustSee())) {
-                    throw new AssertionError("a read on " + id + " missed what was acknowledged before it began");
-                }
+                safety.readCompleted(id, ticket.mustSee(), applied);
             }
         }
 
@@ -612,12 +680,12 @@ final class RaftSimulation {
             if (target == null
                     || !send.address().equals(target.address)
                     || blocked.contains(id + ">" + send.to())
-                    || (faults && random.nextInt(40) == 0)) {
+                    || (isFaulty() && random.nextInt(mix.lossOneIn()) == 0)) {
                 return;
             }
-            int copies = faults && random.nextInt(40) == 0 ? 2 : 1;
+            int copies = isFaulty() && random.nextInt(mix.lossOneIn()) == 0 ? 2 : 1;
             for (int i = 0; i < copies; i++) {
-                long delay = 1L + random.nextInt(faults && random.nextInt(30) == 0 ? 400 : 8);
+                long delay = 1L + random.nextInt(isFaulty() && random.nextInt(mix.delayOneIn()) == 0 ? mix.delayMillisMax() : 8);
                 after(delay, () -> {
                     if (!blocked.contains(id + ">" + target.id)) {
                         target.input(new Input.Received(id, send.message()));
@@ -645,9 +713,10 @@ final class RaftSimulation {
             try {
                 results = running.perform(work);
             } catch (MemoryDisk.PowerLoss e) {
-                crash(true);
+                crash(random.nextBoolean());
                 return;
             }
+            updateStable(work, results);
             diskBusy = false;
             if (!diskWork.isEmpty()) {
                 startDisk();
@@ -662,13 +731,24 @@ final class RaftSimulation {
             }
             try (SnapshotFiles.Reader reader = files.read(index)) {
                 state.restore(reader);
+                if (!Arrays.equals(reader.readAllBytes(), padding(index))) {
+                    throw new IOException("its chunks are of different snapshots");
+                }
             } catch (IOException e) {
-                throw new AssertionError("cannot restore on " + id, e);
+                throw RaftSafety.broken(RaftSafety.Rule.SNAPSHOTS, id + " cannot restore: " + e.getMessage());
             }
-            later(random.nextInt(5), machine -> machine.input(new Input.Applied(index)));
+            safety.restored(id, applied, index, state.entries());
+            applied = index;
+        }
+
+        private byte[] padding(long index) {
+            byte[] padding = new byte[mix.paddingBytes()];
+            Arrays.fill(padding, (byte) index);
+            return padding;
         }
 
         private void takeSnapshot(TakeSnapshot take) {
+            safety.snapshotTaken(id, applied, take.meta());
             ReplicatedState.Frozen frozen = state.freeze();
             later(random.nextInt(300), machine -> {
                 SnapshotFiles files = machine.snapshots;
@@ -677,10 +757,13 @@ final class RaftSimulation {
                 }
                 Input result;
                 try {
-                    files.write(take.meta(), frozen::writeTo);
+                    files.write(take.meta(), out -> {
+                        frozen.writeTo(out);
+                        out.write(padding(take.meta().getIndex()));
+                    });
                     result = new Input.SnapshotTaken(take.meta());
                 } catch (MemoryDisk.PowerLoss e) {
-                    machine.crash(true);
+                    machine.crash(random.nextBoolean());
                     return;
                 } catch (IOException e) {
                     result = new Input.SnapshotFailed(take.meta().getIndex(), String.valueOf(e.getMessage()));
@@ -700,8 +783,15 @@ final class RaftSimulation {
         long first = Long.parseLong(arguments[0]);
         int count = Integer.parseInt(arguments[1]);
         boolean trace = arguments.length > 2;
+        int failed = 0;
         for (long seed = first; seed < first + count; seed++) {
-            System.out.println(new RaftSimulation(seed, trace).run());
+            try {
+                System.out.println(new RaftSimulation(seed, trace).run());
+            } catch (AssertionError e) {
+                System.out.println("FAILED " + e.getMessage());
+                failed++;
+            }
         }
+        System.exit(failed == 0 ? 0 : 1);
     }
 }

@@ -15,6 +15,13 @@ final class RaftSimulationTest {
     }
 
     @Test
+    void aStallOfAllManagersKeepsTheLeader() throws Exception {
+        for (int seed = 0; seed < 10; seed++) {
+            assertThat(new RaftSimulation(seed, false).electionsAfterStall()).as("seed %d", seed).isZero();
+        }
+    }
+
+    @Test
     void aRemovalThatTheLeaderLostLeavesTheClusterALeader() throws Exception {
         for (int seed = 0; seed < 10; seed++) {
             new RaftSimulation(seed, false).loseRemoval();

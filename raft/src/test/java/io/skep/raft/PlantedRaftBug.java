@@ -1,0 +1,64 @@
+package io.skep.raft;
+
+import io.skep.raft.RaftSafety.Rule;
+import java.util.List;
+
+/**
+ * A bug that breaks one of Raft's safety rules, and that the simulation must find.
+ *
+ * @param type the class to change
+ * @param right text that occurs exactly once in its source
+ * @param wrong the replacement
+ */
+record PlantedRaftBug(Rule rule, String name, String type, String right, String wrong) {
+    static final List<PlantedRaftBug> ALL = List.of(
+            new PlantedRaftBug(Rule.PERSISTENCE, "a vote is sent before it is synced", "RaftCore", "sendAfterWrite(from, message().setVoteAnswer(", "send(from, message().setVoteAnswer("),
+            new PlantedRaftBug(Rule.PERSISTENCE, "a vote in a known term is not stored", "RaftCore", "vote = from;\n                hardStateDirty = true;", "vote = from;"),
+            new PlantedRaftBug(Rule.PERSISTENCE, "a candidate asks before its term is synced", "RaftCore", "sendAfterWrite(member.getNodeId(),", "send(member.getNodeId(),"),
+            new PlantedRaftBug(Rule.PERSISTENCE, "a new term is not stored", "RaftCore", "vote = \"\";\n            hardStateDirty = true;", "vote = \"\";"),
+            new PlantedRaftBug(Rule.PERSISTENCE, "a restart forgets the vote", "RaftCore", "this.vote = hardState.getVote();", "this.vote = \"\";"),
+            new PlantedRaftBug(Rule.PERSISTENCE, "a restart takes the term from the log", "RaftCore", "this.term = hardState.getTerm();", "this.term = log.lastTerm();"),
+            new PlantedRaftBug(Rule.PERSISTENCE, "entries are acknowledged before they are synced", "RaftCore", ".setMatch(Math.min(verified, durable))", ".setMatch(verified)"),
+            new PlantedRaftBug(Rule.PERSISTENCE, "the log is not synced", "DiskWorker", "log.sync();", "if (written < 0) log.sync();"),
+            new PlantedRaftBug(Rule.PERSISTENCE, "the name of a new segment is not synced", "LogFiles", "segment.name());\n            disk.syncDirectory();", "segment.name());"),
+            new PlantedRaftBug(Rule.PERSISTENCE, "the last writes of a killed process are not synced", "LogFiles", "if (isLast) {\n                // A killed", "if (false) {\n                // A killed"),
+            new PlantedRaftBug(Rule.ELECTIONS, "two votes in a term", "RaftCore", "&& (vote.isEmpty() || vote.equals(from))", ""),
+            new PlantedRaftBug(Rule.ELECTIONS, "stepping down clears the vote", "RaftCore", "boolean leaderChanged =", "vote = \"\"; boolean leaderChanged ="),
+            new PlantedRaftBug(Rule.ELECTIONS, "logs are compared by length only", "RaftCore", "boolean upToDate =", "boolean upToDate = request.getLastIndex() >= log.lastIndex() ||"),
+            new PlantedRaftBug(Rule.ELECTIONS, "logs are compared by term only", "RaftCore", " && request.getLastIndex() >= log.lastIndex()", ""),
+            new PlantedRaftBug(Rule.ELECTIONS, "votes of an earlier term count", "RaftCore", "role == Role.CANDIDATE && answer.getAskedTerm() == term", "role == Role.CANDIDATE"),
+            new PlantedRaftBug(Rule.ELECTIONS, "pre-votes count as votes", "RaftCore", "votes.clear();\n        denials.clear();\n        ownVoteSequence", "denials.clear();\n        ownVoteSequence"),
+            new PlantedRaftBug(Rule.ELECTIONS, "half of the voters are a majority", "Membership", "voters / 2 + 1", "(voters + 1) / 2"),
+            new PlantedRaftBug(Rule.ELECTIONS, "a leader of an earlier term is followed", "RaftCore", "if (message.getTerm() < term) {", "if (message.getTerm() < 0) {"),
+            new PlantedRaftBug(Rule.ELECTIONS, "a leader ignores a higher term", "RaftCore", "becomeFollower(message.getTerm(), null);\n            return null;", "return null;"),
+            new PlantedRaftBug(Rule.REPLICATION, "the term of the previous entry is not checked", "RaftCore", "previous > commit && log.term(previous) != append.getPreviousTerm()", "previous > log.lastIndex()"),
+            new PlantedRaftBug(Rule.REPLICATION, "a late append truncates matching entries", "RaftCore", "index <= commit || log.term(index) == entry.getTerm()", "index <= commit"),
+            new PlantedRaftBug(Rule.REPLICATION, "conflicting entries are kept", "RaftCore", "index <= commit || log.term(index) == entry.getTerm()", "index <= log.lastIndex()"),
+            new PlantedRaftBug(Rule.REPLICATION, "a match with the previous leader counts for the next", "RaftCore", "verified = commit;\n            answeredMatch", "answeredMatch"),
+            new PlantedRaftBug(Rule.COMMITMENT, "entries of earlier terms are committed by counting", "RaftCore", " && log.term(reached) == term", ""),
+            new PlantedRaftBug(Rule.COMMITMENT, "the leader counts its unsynced entries", "RaftCore", "counted(id, durable,", "counted(id, log.lastIndex(),"),
+            new PlantedRaftBug(Rule.COMMITMENT, "the leader counts entries that it has only sent", "RaftCore", "peer -> peer.match))", "peer -> peer.next - 1))"),
+            new PlantedRaftBug(Rule.COMMITMENT, "a follower commits entries that it has not compared", "RaftCore", "Math.min(append.getCommit(), verified)", "append.getCommit()"),
+            new PlantedRaftBug(Rule.COMMITMENT, "uncommitted entries are applied", "RaftCore", "long limit = Math.min(commit, durable);", "long limit = durable;"),
+            new PlantedRaftBug(Rule.COMMITMENT, "a manager that lost its disk still counts", "Membership", " && member.getIncarnation() == incarnation", ""),
+            new PlantedRaftBug(Rule.SNAPSHOTS, "a snapshot has the newest configuration", "RaftCore", "log.membershipAt(handed)", "log.membership()"),
+            new PlantedRaftBug(Rule.SNAPSHOTS, "a snapshot has the current term", "RaftCore", ".setTerm(log.term(handed))", ".setTerm(term)"),
+            new PlantedRaftBug(Rule.SNAPSHOTS, "a snapshot replaces a log that has its entries", "RaftCore", "if (holds(meta)) {", "if (false) {"),
+            new PlantedRaftBug(Rule.SNAPSHOTS, "a chunk is skipped", "RaftCore", "current.next++;", "current.next += 2;"),
+            new PlantedRaftBug(Rule.SNAPSHOTS, "the configuration of a snapshot is ignored", "RaftCore", "Membership.of(meta.getMembership()));", "log.membership());"),
+            new PlantedRaftBug(Rule.SNAPSHOTS, "the log is compacted past the snapshot", "RaftCore", "long upTo = snapshot.getIndex();", "long upTo = handed;"),
+            new PlantedRaftBug(Rule.SNAPSHOTS, "a snapshot is not synced", "SnapshotFiles", "file.sync();", ""),
+            new PlantedRaftBug(Rule.MEMBERSHIP, "two changes are uncommitted at once", "RaftCore", "&& log.membershipIndex() <= commit\n                && transferTarget", "&& transferTarget"),
+            new PlantedRaftBug(Rule.MEMBERSHIP, "a new leader changes the membership at once", "RaftCore", "&& commit >= firstOwnIndex\n", "\n"),
+            new PlantedRaftBug(Rule.MEMBERSHIP, "a truncated configuration stays in use", "RaftLog", "memberships.tailMap(from, true).clear();", ""),
+            new PlantedRaftBug(Rule.MEMBERSHIP, "a removed manager starts elections", "RaftCore", "!installing && log.membership().isVoter(self, incarnation)", "!installing && log.membership().voters() > 0"),
+            new PlantedRaftBug(Rule.READS, "leadership is not confirmed", "RaftCore", "long confirmed = confirmedRound();", "long confirmed = Long.MAX_VALUE;"),
+            new PlantedRaftBug(Rule.READS, "a new leader reads before it has committed", "RaftCore", "leaderReads.isEmpty() || commit < firstOwnIndex", "leaderReads.isEmpty()"),
+            new PlantedRaftBug(Rule.READS, "a read does not wait for the state machine", "RaftCore", "if (waiting.index() <= handed) {", "if (true) {"),
+            new PlantedRaftBug(Rule.READS, "the answer to an earlier read is used", "RaftCore", "answer.getId() == readId && ", ""));
+
+    @Override
+    public String toString() {
+        return rule + ": " + name;
+    }
+}

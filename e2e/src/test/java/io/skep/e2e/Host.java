@@ -86,6 +86,16 @@ final class Host {
         hosts("wait");
     }
 
+    /** Starts the skepd of any release as a node that runs containers. */
+    void startRelease(String skepd) {
+        runsContainers = true;
+        List<String> command = new ArrayList<>(List.of("start", String.valueOf(number), "--"));
+        command.addAll(Engine.withContainers(this, hosts("cgroup")));
+        command.set(command.indexOf(Engine.skepd()), skepd);
+        lab.hosts(command.toArray(String[]::new));
+        hosts("wait");
+    }
+
     /** Starts the engine as before, and does not wait for it. */
     void begin() {
         hosts("restart");

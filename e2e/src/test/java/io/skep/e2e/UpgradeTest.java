@@ -1,0 +1,202 @@
+package io.skep.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** A rolling upgrade of three managers from the last release, under traffic and with all features in use. */
+@ExtendWith(Evidence.class)
+class UpgradeTest {
+    private static final String RELEASE = "dc20863";
+    private static final String SERVER =
+            "mkdir /www; hostname >/www/name; httpd -f -p 80 -h /www & trap 'kill $!; exit 0' TERM; wait";
+    private static final String[] NEW_GRANT = {
+        "access", "grant", "anna", "operator", "--stack", "shop", "--allow", "ulimit:rtprio"
+    };
+
+    private final Lab lab = new Lab("upgr", "10.93.20");
+    private final Swarm swarm = new Swarm(lab);
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    private static String releasedSkepd() {
+        Path directory = Path.of(System.getProperty("skep.newer.docker")).resolveSibling("skep-" + RELEASE);
+        return Shell.run(
+                        Duration.ofMinutes(15),
+                        Map.of(),
+                        List.of(System.getProperty("skep.home") + "/bin/lib/released", RELEASE, directory.toString()))
+                .expect();
+    }
+
+    @Test
+    void managersAreUpgradedOneAtATimeWithoutLosingARequest() throws Exception {
+        String released = releasedSkepd();
+        form(released);
+        Host first = lab.host(1);
+        Host second = lab.host(2);
+        Host third = lab.host(3);
+
+        try (HttpLoad load = new HttpLoad(lab.hosts())) {
+            replace(second, Engine.skepd());
+            useFeatures("a", second, first);
+            assertThat(second.skep(NEW_GRANT).expectFailure())
+                    .contains("needs feature level 3", "upgrade Skep on upgr1 (level 2), upgr3 (level 2)");
+
+            // The first manager led; now either release may.
+            replace(first, Engine.skepd());
+            useFeatures("b", third, first);
+            assertThat(first.skep(NEW_GRANT).expectFailure()).contains("upgrade Skep on upgr3 (level 2)");
+
+            replace(third, Engine.skepd());
+            load.end();
+            assertThat(load.failures).isEmpty();
+            assertThat(load.answered).hasValueGreaterThan(100);
+        }
+        assertThat(third.docker("secret", "ls", "--format", "{{.Name}}").lines())
+                .containsExactlyInAnyOrder("secret-a", "secret-b");
+
+        // No feature of the new level is in use yet.
+        replace(third, released);
+        replace(third, Engine.skepd());
+
+        first.skep(NEW_GRANT).expect();
+        downgradesAreRefused(third, released);
+    }
+
+    private void form(String skepd) {
+        for (int i = 1; i <= 3; i++) {
+            Host host = lab.add(i);
+            host.startRelease(skepd);
+            host.load(lab.image());
+            if (i == 1) {
+                // Other tests share the processors, and a restart must not count as a lost node.
+                swarm.init(host, "--dispatcher-heartbeat", "30s");
+            } else {
+                swarm.join(host, "manager");
+            }
+        }
+        Host first = lab.host(1);
+        first.docker(
+                        "service",
+                        "create",
+                        "--detach",
+                        "--no-resolve-image",
+                        "--name=web",
+                        "--replicas=3",
+                        "--publish=" + HttpLoad.PORT + ":80",
+                        "--health-cmd=wget -q -O /dev/null http://127.0.0.1/name",
+                        "--health-interval=1s",
+                        "--update-order=start-first",
+                        "--update-parallelism=0",
+                        "--update-monitor=1s",
+                        "bb:1",
+                        "sh",
+                        "-c",
+                        SERVER)
+                .expect();
+        swarm.awaitRunning(first, "web", 3);
+        lab.hosts().forEach(host -> HttpLoad.awaitServers(host, 3));
+    }
+
+    private void replace(Host host, String skepd) {
+        host.stop();
+        host.startRelease(skepd);
+        Await.untilEquals(
+                host.name() + " is a manager again",
+                Swarm.SOON,
+                "active true",
+                () -> host.docker("info", "-f", "{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}}")
+                        .expect());
+        swarm.assertAllReady(host);
+    }
+
+    /** Uses each feature through one manager, and checks its effect through a manager of the other release. */
+    private void useFeatures(String round, Host one, Host other) throws IOException {
+        Path context = Files.createDirectory(lab.state().resolve(round));
+        Path data = Files.writeString(context.resolve("data"), round);
+        Files.writeString(context.resolve("Dockerfile"), "FROM bb:1\nCOPY data /built\n");
+        String image = "localhost:5000/app:" + round;
+        one.skep("registry", "up").expect();
+        one.docker("build", "-q", "-t", image, context.toString()).expect();
+        Await.until(
+                "the registry takes the image",
+                Swarm.SOON,
+                () -> one.docker("push", "-q", image).status() == 0,
+                () -> one.docker("push", image).err());
+        one.docker("secret", "create", "secret-" + round, data.toString()).expect();
+        one.docker("config", "create", "config-" + round, data.toString()).expect();
+        one.docker("network", "create", "-d", "overlay", "net-" + round).expect();
+        one.docker("service", "update", "--detach", "--network-add=net-" + round, "web")
+                .expect();
+        one.skep("access", "grant", "viewer-" + round, "viewer").expect();
+        one.skep("access", "enable").expect();
+        one.skep("net", "rotate-keys").expect();
+        Await.untilEquals(
+                "the update has completed",
+                Swarm.SOON,
+                "completed",
+                () -> other.docker("service", "inspect", "-f", "{{with .UpdateStatus}}{{.State}}{{end}}", "web")
+                        .expect());
+
+        other.docker(
+                        "service",
+                        "create",
+                        "--quiet",
+                        "--name=job-" + round,
+                        "--mode=global-job",
+                        "--restart-delay=1s",
+                        "--network=net-" + round,
+                        "--secret=source=secret-" + round + ",target=/secret",
+                        "--config=source=config-" + round + ",target=/config",
+                        image,
+                        "sh",
+                        "-c",
+                        "timeout 5 wget -q -O /dev/null http://web/name && cat /built /secret /config && echo")
+                .expect();
+        assertThat(one.docker("service", "logs", "--raw", "job-" + round).lines())
+                .filteredOn(round.repeat(3)::equals)
+                .hasSize(3);
+        assertThat(other.skep("access", "ls").expect()).contains("viewer-" + round);
+        assertThat(other.skep("why", "web").expect()).isEqualTo("web: all 3 tasks run");
+        for (int slot = 1; slot <= 3; slot++) {
+            assertThat(one.docker("exec", "web." + slot, "echo", round).expect())
+                    .isEqualTo(round);
+        }
+    }
+
+    private void downgradesAreRefused(Host host, String released) throws IOException {
+        Path level = host.folder().resolve("data/swarm/raft/feature-level");
+        Await.untilEquals(
+                "the level in use is stored",
+                Swarm.SOON,
+                "3\n",
+                () -> Shell.run("cat", level.toString()).out());
+        host.stop();
+        Files.writeString(level, "99\n");
+        assertThat(host.exec(Engine.skepd(), "--data-root", host.folder() + "/data").expectFailure())
+                .contains("the cluster uses feature level 99");
+        Files.writeString(level, "3\n");
+
+        host.startRelease(released);
+        Await.until(
+                "the old release stops at the log",
+                Swarm.SOON,
+                () -> Shell.run("grep", "-q", "this version does not know", host.log().toString())
+                                .status()
+                        == 0,
+                host::evidence);
+        replace(host, Engine.skepd());
+        assertThat(host.skep("access", "ls").expect()).contains("ulimit:rtprio");
+    }
+}

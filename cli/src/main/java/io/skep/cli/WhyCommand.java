@@ -1,5 +1,6 @@
 package io.skep.cli;
 
+import io.skep.common.ControlCharacters;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
@@ -105,6 +106,6 @@ final class WhyCommand implements Callable<Integer> {
 
     /** What a task wrote as its error must not steer the terminal. */
     private static String printable(@Nullable Object value) {
-        return String.valueOf(value).replaceAll("\\s+", " ").replaceAll("\\p{Cntrl}", "?");
+        return ControlCharacters.escape(String.valueOf(value).replaceAll("\\s+", " "));
     }
 }

@@ -34,7 +34,7 @@ class WhyCommandTest {
         assertThat(out.toString()).isEqualTo("""
                         web: 1 of 12 tasks run
 
-                        web.1, web.2 and 9 more: no node ?[31mcan take it
+                        web.1, web.2 and 9 more: no node \\u001b[31mcan take it
                           oak, elm  is drained; has no label zone
                           ash       is down
                           > let oak take tasks

@@ -340,6 +340,9 @@ final class TaskStory {
         String error = error(task).toLowerCase(Locale.ROOT);
         TaskSpec spec = task.getSpec();
         String service = Words.shell(task.getServiceAnnotations().getName());
+        if (error.contains("address already in use") || error.contains("port is already allocated")) {
+            return List.of(new Hint("stop the process that holds the port on " + nodeOf(task) + ", or publish another port", ""));
+        }
         if (task.getStatus().getState() == TaskState.REJECTED) {
             if (error.contains("bind source path does not exist")) {
                 return List.of(new Hint(

@@ -341,7 +341,8 @@ final class TaskStory {
         TaskSpec spec = task.getSpec();
         String service = Words.shell(task.getServiceAnnotations().getName());
         if (error.contains("address already in use") || error.contains("port is already allocated")) {
-            return List.of(new Hint("stop the process that holds the port on " + nodeOf(task) + ", or publish another port", ""));
+            return List.of(new Hint(
+                    "stop the process that holds the port on " + nodeOf(task) + ", or publish another port", ""));
         }
         if (task.getStatus().getState() == TaskState.REJECTED) {
             if (error.contains("bind source path does not exist")) {

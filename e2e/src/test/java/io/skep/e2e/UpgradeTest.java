@@ -184,7 +184,8 @@ class UpgradeTest {
                 () -> Shell.run("cat", level.toString()).out());
         host.stop();
         Files.writeString(level, "99\n");
-        assertThat(host.exec(Engine.skepd(), "--data-root", host.folder() + "/data").expectFailure())
+        assertThat(host.exec(Engine.skepd(), "--data-root", host.folder() + "/data")
+                        .expectFailure())
                 .contains("the cluster uses feature level 99");
         Files.writeString(level, "3\n");
 
@@ -192,7 +193,11 @@ class UpgradeTest {
         Await.until(
                 "the old release stops at the log",
                 Swarm.SOON,
-                () -> Shell.run("grep", "-q", "this version does not know", host.log().toString())
+                () -> Shell.run(
+                                        "grep",
+                                        "-q",
+                                        "this version does not know",
+                                        host.log().toString())
                                 .status()
                         == 0,
                 host::evidence);

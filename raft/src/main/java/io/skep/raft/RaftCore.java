@@ -527,7 +527,8 @@ final class RaftCore {
                             false,
                             "raft: starting an election: "
                                     + (contacted
-                                            ? "no message from leader " + leader + " for " + (now - contactMillis) + " ms"
+                                            ? "no message from leader " + leader + " for " + (now - contactMillis)
+                                                    + " ms"
                                             : "the connection to leader " + leader + " was closed"));
                 }
                 askWhetherToStand();

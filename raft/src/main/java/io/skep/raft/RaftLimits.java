@@ -30,7 +30,9 @@ public record RaftLimits(
         }
     }
 
-    /** Returns the size of the entries in one message. It scales with the segments, so small limits split appends too. */
+    /**
+     * Returns the size of the entries in one message. It scales with the segments, so small limits split appends too.
+     */
     long appendBytes() {
         return segmentBytes / 8;
     }

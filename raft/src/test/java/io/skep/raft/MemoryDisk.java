@@ -86,7 +86,9 @@ final class MemoryDisk implements Disk {
         durableNames.forEach((name, content) -> {
             Content kept = new Content();
             // Bytes are never changed in place, so they can be shared.
-            kept.bytes = content.synced == content.bytes.length ? content.bytes : Arrays.copyOf(content.bytes, content.synced);
+            kept.bytes = content.synced == content.bytes.length
+                    ? content.bytes
+                    : Arrays.copyOf(content.bytes, content.synced);
             kept.synced = content.synced;
             copy.names.put(name, kept);
         });

@@ -1,9 +1,5 @@
 package io.skep.raft;
 
-import org.junit.jupiter.api.Test;
-import java.util.regex.Pattern;
-import java.util.EnumSet;
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
@@ -16,8 +12,12 @@ import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -35,14 +35,17 @@ final class PlantedRaftBugTest {
         String pattern = System.getProperty("raft.bug");
         Set<RaftSafety.Rule> seen = EnumSet.noneOf(RaftSafety.Rule.class);
         return PlantedRaftBug.ALL.stream()
-                .filter(bug -> pattern == null ? seen.add(bug.rule()) : bug.toString().matches(".*(" + pattern + ").*"))
+                .filter(bug ->
+                        pattern == null ? seen.add(bug.rule()) : bug.toString().matches(".*(" + pattern + ").*"))
                 .toList();
     }
 
     @Test
     void allBugsFitTheSources() throws IOException {
         for (PlantedRaftBug bug : PlantedRaftBug.ALL) {
-            assertThat(source(bug).split(Pattern.quote(bug.right()), -1)).as("%s", bug).hasSize(2);
+            assertThat(source(bug).split(Pattern.quote(bug.right()), -1))
+                    .as("%s", bug)
+                    .hasSize(2);
         }
     }
 
@@ -74,7 +77,8 @@ final class PlantedRaftBugTest {
     }
 
     private void compile(PlantedRaftBug bug) throws IOException {
-        Path file = Files.writeString(directory.resolve(bug.type() + ".java"), source(bug).replace(bug.right(), bug.wrong()));
+        Path file = Files.writeString(
+                directory.resolve(bug.type() + ".java"), source(bug).replace(bug.right(), bug.wrong()));
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
         int status = ToolProvider.getSystemJavaCompiler()
                 .run(null, errors, errors, "-proc:none", "-nowarn", "-d", directory.toString(), file.toString());

@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
 /**
  * Checks the safety rules of Ongaro's dissertation at the step that would break them.
  *
- * <p>A broken rule rarely loses data in the same run, because that takes several more faults in the right order. So each
- * promise is checked when it is made: a vote or an acknowledgement against the synced bytes of the disk, and an election
- * or a commit against the promises that were made. Majorities are counted here, not by the code under test.
+ * <p>A broken rule rarely loses data in the same run, because that takes several more faults in the right order. So
+ * each promise is checked when it is made: a vote or an acknowledgement against the synced bytes of the disk, and an
+ * election or a commit against the promises that were made. Majorities are counted here, not by the code under test.
  */
 final class RaftSafety {
     /** The groups of rules. */
@@ -60,7 +60,13 @@ final class RaftSafety {
     private record Committed(RaftEntry entry, long inTerm, RaftMembership membership) {}
 
     /** A manager's state before a step. */
-    record Before(RaftHardState hardState, boolean leader, long commit, long lastIndex, long lastTerm, RaftMembership membership) {
+    record Before(
+            RaftHardState hardState,
+            boolean leader,
+            long commit,
+            long lastIndex,
+            long lastTerm,
+            RaftMembership membership) {
         static Before of(RaftCore core) {
             return new Before(
                     core.hardState(),
@@ -108,7 +114,8 @@ final class RaftSafety {
         RaftHardState state = now.hardState();
         StableLog before = disks.put(new Voter(id, state.getIncarnation()), now);
         require(
-                now.loaded().end().getTerm() <= state.getTerm() || now.loaded().entries().isEmpty(),
+                now.loaded().end().getTerm() <= state.getTerm()
+                        || now.loaded().entries().isEmpty(),
                 Rule.PERSISTENCE,
                 () -> id + " stored an entry before its term");
         if (before == null) {
@@ -144,7 +151,10 @@ final class RaftSafety {
                         && core.log().lastIndex() == stable.lastIndex(),
                 Rule.PERSISTENCE,
                 () -> id + " started with a term, vote or log other than the synced one");
-        require(core.commit() <= commitIndex(), Rule.COMMITMENT, () -> id + " started with an uncommitted commit index");
+        require(
+                core.commit() <= commitIndex(),
+                Rule.COMMITMENT,
+                () -> id + " started with an uncommitted commit index");
     }
 
     /** Checks the promise in a message at the moment it leaves. */
@@ -152,7 +162,8 @@ final class RaftSafety {
         InTerm sender = new InTerm(message.getTerm(), new Voter(id, message.getIncarnation()));
         if (message.hasVote() && !message.getVote().getPreliminary()) {
             voted(sender, id, stable);
-        } else if (message.getVoteAnswer().getGranted() && !message.getVoteAnswer().getPreliminary()) {
+        } else if (message.getVoteAnswer().getGranted()
+                && !message.getVoteAnswer().getPreliminary()) {
             voted(sender, message.getTo(), stable);
         } else if (message.hasAppendAnswer()) {
             acknowledged(sender, message.getAppendAnswer().getMatch(), stable);
@@ -316,7 +327,8 @@ final class RaftSafety {
             require(
                     entry.inTerm() > term || log.term(index) == entry.entry().getTerm(),
                     Rule.COMMITMENT,
-                    () -> "leader " + id + " lacks committed entry " + entry.entry().getIndex());
+                    () -> "leader " + id + " lacks committed entry "
+                            + entry.entry().getIndex());
         }
     }
 
@@ -404,12 +416,14 @@ final class RaftSafety {
                         && entry.getIndex() <= commitIndex()
                         && committed(entry.getIndex()).entry().equals(entry),
                 Rule.COMMITMENT,
-                () -> id + " applied entry " + entry.getIndex() + " after " + previous + " uncommitted or out of order");
+                () -> id + " applied entry " + entry.getIndex() + " after " + previous
+                        + " uncommitted or out of order");
     }
 
     void proposalCompleted(String id, long index, String value) {
         require(
-                index <= commitIndex() && committed(index).entry().getData().toStringUtf8().equals(value),
+                index <= commitIndex()
+                        && committed(index).entry().getData().toStringUtf8().equals(value),
                 Rule.COMMITMENT,
                 () -> id + " confirmed a proposal that is not committed");
     }

@@ -1,7 +1,5 @@
 package io.skep.raft;
 
-import java.util.Arrays;
-import java.util.SplittableRandom;
 import com.google.protobuf.ByteString;
 import io.skep.raft.Effect.Apply;
 import io.skep.raft.Effect.Completed;
@@ -17,6 +15,7 @@ import io.skep.wire.RaftEntryType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -237,7 +237,8 @@ final class RaftSimulation {
 
     /** Returns any machine, but one that believes to lead more often than the others. */
     private Machine target() {
-        List<Machine> leading = machines.values().stream().filter(Machine::leads).toList();
+        List<Machine> leading =
+                machines.values().stream().filter(Machine::leads).toList();
         return leading.isEmpty() || random.nextBoolean() ? anyMachine() : leading.get(random.nextInt(leading.size()));
     }
 
@@ -448,9 +449,13 @@ final class RaftSimulation {
                     .filter(Effect.Persist.class::isInstance)
                     .map(Effect.Persist.class::cast)
                     .toList();
-            boolean plain = results.stream().allMatch(result -> result instanceof Input.Persisted || result instanceof Input.ChunkRead)
+            boolean plain = results.stream()
+                            .allMatch(result -> result instanceof Input.Persisted || result instanceof Input.ChunkRead)
                     && disk.isLogSynced()
-                    && writes.stream().allMatch(write -> write.hardState() == null && write.entries().stream().allMatch(entry -> entry.getIndex() > stable.lastIndex()))
+                    && writes.stream()
+                            .allMatch(write -> write.hardState() == null
+                                    && write.entries().stream()
+                                            .allMatch(entry -> entry.getIndex() > stable.lastIndex()))
                     && results.stream().anyMatch(Input.Persisted.class::isInstance) == !writes.isEmpty();
             if (plain && random.nextInt(100) > 0) {
                 stable = stable.after(writes);
@@ -507,7 +512,8 @@ final class RaftSimulation {
                 if (String.valueOf(e.getMessage()).contains("No space")) {
                     after(300, () -> bootAgain());
                 } else {
-                    throw RaftSafety.broken(RaftSafety.Rule.PERSISTENCE, id + " does not start again: " + e.getMessage());
+                    throw RaftSafety.broken(
+                            RaftSafety.Rule.PERSISTENCE, id + " does not start again: " + e.getMessage());
                 }
             }
         }
@@ -685,7 +691,9 @@ final class RaftSimulation {
             }
             int copies = isFaulty() && random.nextInt(mix.lossOneIn()) == 0 ? 2 : 1;
             for (int i = 0; i < copies; i++) {
-                long delay = 1L + random.nextInt(isFaulty() && random.nextInt(mix.delayOneIn()) == 0 ? mix.delayMillisMax() : 8);
+                long delay = 1L
+                        + random.nextInt(
+                                isFaulty() && random.nextInt(mix.delayOneIn()) == 0 ? mix.delayMillisMax() : 8);
                 after(delay, () -> {
                     if (!blocked.contains(id + ">" + target.id)) {
                         target.input(new Input.Received(id, send.message()));

@@ -17,7 +17,9 @@ final class RaftSimulationTest {
     @Test
     void aStallOfAllManagersKeepsTheLeader() throws Exception {
         for (int seed = 0; seed < 10; seed++) {
-            assertThat(new RaftSimulation(seed, false).electionsAfterStall()).as("seed %d", seed).isZero();
+            assertThat(new RaftSimulation(seed, false).electionsAfterStall())
+                    .as("seed %d", seed)
+                    .isZero();
         }
     }
 

@@ -1,11 +1,10 @@
 package io.skep.raft;
 
 import io.skep.wire.RaftEntry;
-import java.util.Objects;
-import java.util.ArrayList;
 import io.skep.wire.RaftHardState;
 import io.skep.wire.RaftLogStart;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The hard state and log that a manager would find after a power cut that loses every unsynced byte. */
@@ -15,8 +14,13 @@ record StableLog(LogFiles.Loaded loaded) {
             MemoryDisk synced = disk.syncedCopy();
             return new StableLog(
                     LogFiles.present(synced)
-                            ? LogFiles.open(synced, new TestKeys(), Long.MAX_VALUE, false).loaded()
-                            : new LogFiles.Loaded(RaftHardState.getDefaultInstance(), RaftLogStart.getDefaultInstance(), List.of(), List.of()));
+                            ? LogFiles.open(synced, new TestKeys(), Long.MAX_VALUE, false)
+                                    .loaded()
+                            : new LogFiles.Loaded(
+                                    RaftHardState.getDefaultInstance(),
+                                    RaftLogStart.getDefaultInstance(),
+                                    List.of(),
+                                    List.of()));
         } catch (IOException e) {
             throw RaftSafety.broken(RaftSafety.Rule.PERSISTENCE, "the synced log is unreadable: " + e.getMessage());
         }

@@ -21,7 +21,7 @@ class StoredDataTest {
     private static final Path DATA = Path.of(System.getProperty("skep.home"), "e2e/src/test/data");
 
     @ParameterizedTest
-    @ValueSource(ints = 1)
+    @ValueSource(ints = {1, 2})
     void nothingIsLost(int format) throws Exception {
         // Both names are in the data.
         try (Lab lab = new Lab("stored", "10.97.0")) {

@@ -72,6 +72,7 @@
               <skip>false</skip>
               <includes>
                 <include>io/skep/containerd/ContainerdFixture*</include>
+                <include>io/skep/containerd/PowerCutDisk*</include>
                 <include>io/skep/containerd/Tar*</include>
               </includes>
             </configuration>

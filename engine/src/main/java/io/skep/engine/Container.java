@@ -256,7 +256,9 @@ public final class Container implements ImageOrigin {
     void remove(boolean force, boolean volumes) throws InterruptedException {
         lock.lock();
         try {
-            refuseSecondRemoval();
+            if (status() == ContainerStatus.REMOVING) {
+                throw EngineException.conflict("removal of container " + id() + " is already in progress");
+            }
             if (isRunning() || status() == ContainerStatus.RESTARTING) {
                 if (!force) {
                     throw EngineException.conflict("cannot remove container \"/" + record.getName()
@@ -272,9 +274,32 @@ public final class Container implements ImageOrigin {
         if (isRunning() || status() == ContainerStatus.RESTARTING) {
             stop(Signals.KILL, Duration.ZERO);
         }
+        if (!delete(volumes)) {
+            // The kill has triggered the automatic removal, which does what this call was to do.
+            removed.join();
+            return;
+        }
+        List<Attachment> left;
         lock.lock();
         try {
-            refuseSecondRemoval();
+            left = List.copyOf(waiting);
+            waiting.clear();
+        } finally {
+            lock.unlock();
+        }
+        left.forEach(attachment -> attachment.listener.end());
+        whenGone.accept(this);
+        tell("destroy", Map.of());
+        removed.complete(record.getState().getExitCode());
+    }
+
+    /** Deletes what the stopped container has on this host. Returns false if another removal has done so. */
+    private boolean delete(boolean volumes) {
+        lock.lock();
+        try {
+            if (status() == ContainerStatus.REMOVING) {
+                return false;
+            }
             if (isRunning()) {
                 throw EngineException.conflict(
                         "cannot remove container \"/" + record.getName() + "\": it was started again meanwhile");
@@ -298,24 +323,7 @@ public final class Container implements ImageOrigin {
         } finally {
             lock.unlock();
         }
-        List<Attachment> left;
-        lock.lock();
-        try {
-            left = List.copyOf(waiting);
-            waiting.clear();
-        } finally {
-            lock.unlock();
-        }
-        left.forEach(attachment -> attachment.listener.end());
-        whenGone.accept(this);
-        tell("destroy", Map.of());
-        removed.complete(record.getState().getExitCode());
-    }
-
-    private void refuseSecondRemoval() {
-        if (status() == ContainerStatus.REMOVING) {
-            throw EngineException.conflict("removal of container " + id() + " is already in progress");
-        }
+        return true;
     }
 
     // ---- start

@@ -214,6 +214,18 @@ final class ContainerEndsTest {
     }
 
     @Test
+    void aForcedRemovalSucceedsWhenTheAutomaticOneComesFirst() throws Exception {
+        for (int i = 0; i < 10; i++) {
+            Container container =
+                    engine.sleeper(HostConfig.newBuilder().setAutoRemove(true).build());
+
+            engine.containers().remove(container, true, true);
+
+            assertThat(engine.containers().all()).doesNotContain(container);
+        }
+    }
+
+    @Test
     void anEngineThatStartsRunsAndRemovesWhatItShould() throws Exception {
         HostConfig removed = HostConfig.newBuilder().setAutoRemove(true).build();
         Container always = engine.sleeper(ALWAYS);

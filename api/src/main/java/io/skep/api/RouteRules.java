@@ -102,6 +102,7 @@ final class RouteRules {
                 "DELETE /v2/{name...}/manifests/{reference}",
                 "GET /v2/{name...}/blobs/{digest}",
                 "HEAD /v2/{name...}/blobs/{digest}",
+                "DELETE /v2/{name...}/blobs/{digest}",
                 "POST /v2/{name...}/blobs/uploads/",
                 "PATCH /v2/{name...}/blobs/uploads/{id}",
                 "PUT /v2/{name...}/blobs/uploads/{id}",

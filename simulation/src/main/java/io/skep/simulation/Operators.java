@@ -282,6 +282,7 @@ final class Operators {
             unanswered++;
         } else {
             refused++;
+            world.invariants().requests().requireReason(requestId, refusal);
             if (counts) {
                 world.invariants().requests().refused(manager.name(), requestId);
             }

@@ -1,5 +1,7 @@
 package io.skep.simulation;
 
+import java.util.regex.Pattern;
+import io.skep.control.CommandException;
 import io.skep.manager.Executed;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -29,6 +31,8 @@ final class RequestRules {
 
     private static final String RULE = "acknowledged is done, once";
     private static final String EFFECT = "commands do what they say";
+
+    private static final Pattern CONFLICT = Pattern.compile("in use by|not found|overlaps with");
 
     private record Answered(String requestId, int number, long version, CommandResult result) {}
 
@@ -147,6 +151,8 @@ final class RequestRules {
                                 .getOrchestration()
                                 .equals(command.getUpdateCluster().getSpec().getOrchestration());
             }
+            case REMOVE_NODE ->
+                isGone(after, id, command) && Objects.requireNonNull(after.cluster()).containsBlacklistedCertificates(id);
             case CREATE_NETWORK -> after.networks().get(id) != null;
             case CREATE_SECRET -> after.secrets().get(id) != null;
             case CREATE_CONFIG -> after.configs().get(id) != null;
@@ -217,6 +223,19 @@ final class RequestRules {
         }
         if (!idOf(known.result()).equals(idOf(executed.result()))) {
             throw verdict.broken(RULE, manager + " gave another answer to request " + requestId + " than is committed");
+        }
+    }
+
+    /** Operators send only well-formed commands, so a refusal must be about another object. */
+    void requireReason(String requestId, CommandException refusal) {
+        Command command = asked.get(requestId);
+        boolean malformed = refusal.code() == CommandException.Code.UNIMPLEMENTED
+                || (refusal.code() == CommandException.Code.INVALID_ARGUMENT && !CONFLICT.matcher(refusal.text()).find());
+        boolean withItself = command != null
+                && command.hasUpdateService()
+                && refusal.text().contains("(" + command.getUpdateService().getServiceId() + ")");
+        if (malformed || withItself) {
+            throw verdict.broken(EFFECT, "request " + requestId + " is valid, and is refused: " + refusal.text());
         }
     }
 

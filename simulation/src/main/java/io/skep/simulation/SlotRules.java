@@ -67,9 +67,32 @@ final class SlotRules {
                 checkDelay(change, service, before == null, after);
             }
         }
+        checkWaiting(change, service);
         if (Operators.isJob(service)) {
             checkJob(change, service);
         }
+    }
+
+    /** A replacement waits only for tasks that are stopping, and for the restart delay after one that ended. */
+    private void checkWaiting(Change change, Service service) {
+        for (Task task : change.after().tasksOfService(service.getId())) {
+            if (task.getDesiredState() != TaskState.READY) {
+                continue;
+            }
+            boolean delayed = change.at().isBefore(Tasks.createdAt(task).plus(delay(task)));
+            boolean reason = Tasks.inSlot(change.after(), service, task).stream()
+                    .filter(other -> !other.getId().equals(task.getId()))
+                    .anyMatch(other -> (!Tasks.isTerminal(other) && other.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE)
+                            || (delayed && Series.of(service, other).equals(Series.of(service, task))));
+            if (!reason) {
+                throw verdict.broken(RESTARTS, Invariants.describe(task) + " waits for nothing");
+            }
+        }
+    }
+
+    private static Duration delay(Task task) {
+        RestartPolicy policy = task.getSpec().getRestart();
+        return policy.hasDelay() ? Tasks.duration(policy.getDelay()) : Duration.ofSeconds(5);
     }
 
     private void checkEnforced(Change change, Task task) {
@@ -140,9 +163,7 @@ final class SlotRules {
                         && slot.stream()
                                 .allMatch(other -> other.equals(earlier)
                                         || Tasks.createdAt(other).isBefore(Tasks.createdAt(earlier)))) {
-                    RestartPolicy policy = task.getSpec().getRestart();
-                    Duration delay = policy.hasDelay() ? Tasks.duration(policy.getDelay()) : Duration.ofSeconds(5);
-                    restarts.put(task.getId(), new Restart(ended, change.at().plus(delay)));
+                    restarts.put(task.getId(), new Restart(ended, change.at().plus(delay(task))));
                 }
             }
         }

@@ -77,6 +77,14 @@ final class UpdateRules {
                 begins = true;
             }
         }
+        if (service.getSpec().hasReplicated() && !service.hasUpdateStatus()) {
+            require(
+                    change.after().tasksOfService(service.getId()).stream()
+                            .filter(Tasks::isLive)
+                            .allMatch(task -> task.getSpec().getContainer().equals(service.getSpec().getTask().getContainer())),
+                    service,
+                    "does not begin");
+        }
         if (begins && Tasks.isUpdating(service)) {
             checkPace(change, service, progress);
         }

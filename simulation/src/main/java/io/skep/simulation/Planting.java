@@ -43,7 +43,7 @@ final class Planting {
         this.home = home;
         this.options = List.of(
                 "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
+                
                 "-Xmx1g",
                 "-Dslf4j.provider=" + SimulatedLogs.class.getName(),
                 "-Dslf4j.internal.verbosity=WARN",
@@ -83,9 +83,10 @@ final class Planting {
     }
 
     /** Prepares a JVM in which the classes of a folder replace the real ones. */
-    ProcessBuilder java(Path folder, Class<?> main, List<String> arguments) {
+    ProcessBuilder java(Path folder, List<String> flags, Class<?> main, List<String> arguments) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(flags);
         command.addAll(options.subList(0, options.size() - 1));
         command.add(folder + ":" + classPath());
         command.add(main.getName());
@@ -98,7 +99,7 @@ final class Planting {
         Path folder = Files.createTempDirectory("skep-planted");
         try {
             compile(List.of(bug), folder);
-            Process process = java(folder, Simulate.class, List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
+            Process process = java(folder, List.of("-XX:TieredStopAtLevel=1"), Simulate.class, List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             return process.inputReader(StandardCharsets.UTF_8)

@@ -167,18 +167,19 @@ final class World {
 
     private Result run() {
         trace.say("mix", "", mix::toString);
-        begin();
-        for (Deed deed : plan.deeds()) {
-            time.at(deed.atNanos(), () -> perform(deed));
-        }
-        runUntil(plan.faultsEndNanos());
-        if (verdict.first() == null) {
-            calmDown();
-            try {
-                reachGoal();
-            } catch (Violation e) {
-                trace.say("stop", "", e::getMessage);
+        try {
+            begin();
+            for (Deed deed : plan.deeds()) {
+                time.at(deed.atNanos(), () -> perform(deed));
             }
+            runUntil(plan.faultsEndNanos());
+            if (verdict.first() == null) {
+                calmDown();
+                reachGoal();
+            }
+        } catch (RuntimeException e) {
+            // From outside every simulated program, such as a daemon that restores its snapshot at its start.
+            verdict.unexpected(e);
         }
         Violation violation = verdict.first();
         if (violation != null) {

@@ -78,7 +78,7 @@ final class TaskReaper implements Loop {
         }
         Service service = state.services().get(task.getServiceId());
         boolean isNew = task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE;
-        if (service != null && (TaskStates.isTerminal(task) || isNew)) {
+        if (service != null && (TaskStates.isTerminal(task) || isNew || !TaskStates.isWanted(task))) {
             dirty.add(SlotKey.of(service, task));
         }
     }

@@ -463,10 +463,19 @@ final class Updater implements Loop {
             Task task = transaction.state().tasks().get(id);
             if (task == null || !isRunnable(task) || task.getStatus().getStateValue() >= TaskState.RUNNING_VALUE) {
                 SlotKey key = inHand.remove(id);
-                if (key != null) {
+                if (key != null && !updated.containsKey(id) && hasOnlyOutdated(transaction.state(), key)) {
+                    // It was there before this update, and ended: the update has yet to try the slot itself.
+                    toDo.add(key);
+                } else if (key != null) {
                     done(now, key);
                 }
             }
+        }
+
+        private boolean hasOnlyOutdated(ClusterState state, SlotKey key) {
+            Service service = state.services().get(key.serviceId());
+            List<Task> runnable = slots.tasks(state, key).stream().filter(Updater::isRunnable).toList();
+            return service != null && !runnable.isEmpty() && upToDate(state, service, runnable) == null;
         }
 
         private void done(Instant now, SlotKey key) {

@@ -1,5 +1,6 @@
 package io.skep.control;
 
+import io.skep.wire.UpdateConfig.UpdateOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.store.Kind;
@@ -20,7 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What happens to tasks does not depend on whether leadership moves. */
+/** The leader does at once what a new one would do, and a new one keeps to what the last has begun. */
 class LeaderChangeTest {
     private static final String WEB = "web-id";
 
@@ -52,11 +53,7 @@ class LeaderChangeTest {
         cluster.create(service);
         cluster.setImage(WEB, "nginx:2");
         cluster.pass(Duration.ofSeconds(30));
-        cluster.attempt(Command.newBuilder()
-                .setUpdateService(UpdateServiceRequest.newBuilder()
-                        .setServiceId(WEB)
-                        .setServiceVersion(cluster.service(WEB).getMeta().getVersion())
-                        .setRollback(UpdateServiceRequest.Rollback.PREVIOUS)));
+        rollBack();
         // The other slot never comes up, so the rollback goes on.
         for (int i = 0; i < 2; i++) {
             cluster.passWithoutAgents(Duration.ofMinutes(1));
@@ -86,6 +83,34 @@ class LeaderChangeTest {
         cluster.pass(Duration.ofSeconds(1));
 
         assertThat(cluster.tasksOf(WEB)).hasSize(1);
+    }
+
+    @Test
+    void aRollbackReplacesTheNewTaskWhenTheOldOneFailsBeforeItRuns() {
+        Service.Builder service = TestKit.service("web", 1);
+        service.getSpecBuilder().getUpdateBuilder().setOrder(UpdateOrder.START_FIRST);
+        service.getSpecBuilder().getRollbackBuilder().setOrder(UpdateOrder.START_FIRST);
+        cluster.create(service);
+        Task old = cluster.tasksOf(WEB).getFirst();
+        cluster.passWithoutAgents(Duration.ofSeconds(1));
+        cluster.setImage(WEB, "nginx:2");
+        cluster.passWithoutAgents(Duration.ofSeconds(1));
+        rollBack();
+
+        cluster.report(old.getId(), TaskState.FAILED);
+        cluster.pass(Duration.ofSeconds(30));
+
+        assertThat(cluster.running(WEB))
+                .extracting(task -> task.getSpec().getContainer().getImage())
+                .containsExactly("nginx:1");
+    }
+
+    private void rollBack() {
+        cluster.attempt(Command.newBuilder()
+                .setUpdateService(UpdateServiceRequest.newBuilder()
+                        .setServiceId(WEB)
+                        .setServiceVersion(cluster.service(WEB).getMeta().getVersion())
+                        .setRollback(UpdateServiceRequest.Rollback.PREVIOUS)));
     }
 
     private void keepNoHistory() {

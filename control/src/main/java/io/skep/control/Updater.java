@@ -474,7 +474,8 @@ final class Updater implements Loop {
 
         private boolean hasOnlyOutdated(ClusterState state, SlotKey key) {
             Service service = state.services().get(key.serviceId());
-            List<Task> runnable = slots.tasks(state, key).stream().filter(Updater::isRunnable).toList();
+            List<Task> runnable =
+                    slots.tasks(state, key).stream().filter(Updater::isRunnable).toList();
             return service != null && !runnable.isEmpty() && upToDate(state, service, runnable) == null;
         }
 

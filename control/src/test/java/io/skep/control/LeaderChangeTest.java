@@ -1,6 +1,5 @@
 package io.skep.control;
 
-import io.skep.wire.UpdateConfig.UpdateOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.store.Kind;
@@ -15,6 +14,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateConfig.FailureAction;
+import io.skep.wire.UpdateConfig.UpdateOrder;
 import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.UpdateStatus.UpdateState;
 import java.time.Duration;

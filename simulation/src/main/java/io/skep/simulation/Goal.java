@@ -192,7 +192,7 @@ final class Goal {
             }
             replaceable.add(task);
             if (Tasks.isOutdated(state, service, task)) {
-                return "a task of " + name + " is of an old version";
+                return Invariants.describe(task) + " is of an old version";
             }
         }
         String unlike = NetworkRules.missing(state, service, replaceable);

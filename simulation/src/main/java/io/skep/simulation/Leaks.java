@@ -4,8 +4,10 @@ import io.skep.control.ControlLoop;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Transaction;
+import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.UpdateConfig.UpdateOrder;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.time.Instant;
@@ -128,7 +130,9 @@ final class Leaks {
     private void requireIdle(String manager, ControlLoop fresh, ClusterState state, Instant now) {
         Transaction transaction = new Transaction(state, now);
         // An update that is stuck has slots in progress that the state does not tell; a new leader may pick others.
-        if (state.services().values().stream().anyMatch(Tasks::isUpdating)) {
+        // It may also try once more to replace a task that went on because its replacement failed.
+        if (state.services().values().stream()
+                .anyMatch(service -> Tasks.isUpdating(service) || hasFailedSlot(state, service))) {
             return;
         }
         fresh.step(transaction, now, List.of());
@@ -148,6 +152,18 @@ final class Leaks {
                             "a new leader would change " + first.kind() + " " + first.id() + ", and " + manager
                                     + " does not: " + difference(first));
         }
+    }
+
+    private static boolean hasFailedSlot(ClusterState state, Service service) {
+        return service.getSpec().getUpdate().getOrder() == UpdateOrder.START_FIRST
+                && Tasks.slots(state, service).values().stream()
+                        .anyMatch(slot -> slot.stream()
+                                .anyMatch(task -> Tasks.isLive(task)
+                                        && Tasks.isOutdated(state, service, task)
+                                        && slot.stream()
+                                                .anyMatch(other -> Tasks.endedByItself(other)
+                                                        && Tasks.createdAt(other)
+                                                                .isAfter(Tasks.createdAt(task)))));
     }
 
     /** Returns the lines of an object's text that a change removes and adds. */

@@ -81,8 +81,8 @@ final class MutationTesting {
             Files.write(folder.resolve(LIST), mutator.mutants());
             Process process = planting.java(
                             folder,
- List.of(),
- MutationTesting.class,
+                            List.of(),
+                            MutationTesting.class,
                             Stream.of(
                                             folder.resolve(LIST),
                                             settings.sample(),

@@ -43,7 +43,6 @@ final class Planting {
         this.home = home;
         this.options = List.of(
                 "-XX:+UseSerialGC",
-                
                 "-Xmx1g",
                 "-Dslf4j.provider=" + SimulatedLogs.class.getName(),
                 "-Dslf4j.internal.verbosity=WARN",
@@ -99,7 +98,11 @@ final class Planting {
         Path folder = Files.createTempDirectory("skep-planted");
         try {
             compile(List.of(bug), folder);
-            Process process = java(folder, List.of("-XX:TieredStopAtLevel=1"), Simulate.class, List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
+            Process process = java(
+                            folder,
+                            List.of("-XX:TieredStopAtLevel=1"),
+                            Simulate.class,
+                            List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             return process.inputReader(StandardCharsets.UTF_8)

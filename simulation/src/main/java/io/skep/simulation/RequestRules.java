@@ -1,6 +1,5 @@
 package io.skep.simulation;
 
-import java.util.regex.Pattern;
 import io.skep.control.CommandException;
 import io.skep.manager.Executed;
 import io.skep.store.ClusterState;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The rules about commands: each is carried out once, as it was asked, and its answer is remembered. */
@@ -152,7 +152,8 @@ final class RequestRules {
                                 .equals(command.getUpdateCluster().getSpec().getOrchestration());
             }
             case REMOVE_NODE ->
-                isGone(after, id, command) && Objects.requireNonNull(after.cluster()).containsBlacklistedCertificates(id);
+                isGone(after, id, command)
+                        && Objects.requireNonNull(after.cluster()).containsBlacklistedCertificates(id);
             case CREATE_NETWORK -> after.networks().get(id) != null;
             case CREATE_SECRET -> after.secrets().get(id) != null;
             case CREATE_CONFIG -> after.configs().get(id) != null;
@@ -230,7 +231,8 @@ final class RequestRules {
     void requireReason(String requestId, CommandException refusal) {
         Command command = asked.get(requestId);
         boolean malformed = refusal.code() == CommandException.Code.UNIMPLEMENTED
-                || (refusal.code() == CommandException.Code.INVALID_ARGUMENT && !CONFLICT.matcher(refusal.text()).find());
+                || (refusal.code() == CommandException.Code.INVALID_ARGUMENT
+                        && !CONFLICT.matcher(refusal.text()).find());
         boolean withItself = command != null
                 && command.hasUpdateService()
                 && refusal.text().contains("(" + command.getUpdateService().getServiceId() + ")");

@@ -135,11 +135,15 @@ final class ServiceRules {
         if (made == null
                 || service == null
                 || commit.before().tasks().get(id) != null
-                || standsForAnother(commit, service, made)
-                || isRolledBack(service)) {
+                || standsForAnother(commit, service, made)) {
             return;
         }
         Past past = past(service, made);
+        if (isRolledBack(service)) {
+            past.ends.clear();
+            past.completed = false;
+            return;
+        }
         RestartPolicy policy = made.getSpec().getRestart();
         RestartCondition condition = made.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
         Duration window = Tasks.duration(policy.getWindow());

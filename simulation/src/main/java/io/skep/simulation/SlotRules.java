@@ -82,8 +82,9 @@ final class SlotRules {
             boolean delayed = change.at().isBefore(Tasks.createdAt(task).plus(delay(task)));
             boolean reason = Tasks.inSlot(change.after(), service, task).stream()
                     .filter(other -> !other.getId().equals(task.getId()))
-                    .anyMatch(other -> (!Tasks.isTerminal(other) && other.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE)
-                            || (delayed && Series.of(service, other).equals(Series.of(service, task))));
+                    .anyMatch(other ->
+                            (!Tasks.isTerminal(other) && other.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE)
+                                    || (delayed && Series.of(service, other).equals(Series.of(service, task))));
             if (!reason) {
                 throw verdict.broken(RESTARTS, Invariants.describe(task) + " waits for nothing");
             }
@@ -153,6 +154,7 @@ final class SlotRules {
                 && !change.rolledBack(service)
                 && change.earlier(service).getSpec().equals(service.getSpec())) {
             List<Task> slot = Tasks.inSlot(change.before(), service, task);
+            // Beside an older task that is still wanted, the new one may be another attempt of an update.
             for (Task earlier : slot) {
                 Task ended = change.after().tasks().get(earlier.getId());
                 if (Tasks.isWanted(earlier)
@@ -162,7 +164,8 @@ final class SlotRules {
                         && Series.of(service, ended).equals(Series.of(service, task))
                         && slot.stream()
                                 .allMatch(other -> other.equals(earlier)
-                                        || Tasks.createdAt(other).isBefore(Tasks.createdAt(earlier)))) {
+                                        || (!Tasks.isWanted(other)
+                                                && Tasks.createdAt(other).isBefore(Tasks.createdAt(earlier))))) {
                     restarts.put(task.getId(), new Restart(ended, change.at().plus(delay(task))));
                 }
             }

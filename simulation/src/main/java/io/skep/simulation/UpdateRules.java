@@ -81,7 +81,9 @@ final class UpdateRules {
             require(
                     change.after().tasksOfService(service.getId()).stream()
                             .filter(Tasks::isLive)
-                            .allMatch(task -> task.getSpec().getContainer().equals(service.getSpec().getTask().getContainer())),
+                            .allMatch(task -> task.getSpec()
+                                    .getContainer()
+                                    .equals(service.getSpec().getTask().getContainer())),
                     service,
                     "does not begin");
         }

@@ -1083,11 +1083,12 @@ public final class ClusterNetworks implements AutoCloseable {
         for (EndpointRecord record : joined.allRecords()) {
             NetworkNames.address(record.getEndpointIp()).ifPresent(address -> known.put(address, record));
         }
-        for (GivenAddress each : given) {
-            if (!each.networkId().equals(joined.network.id())) {
-                continue;
-            }
-            EndpointRecord record = known.remove(each.address());
+        // A task that has ended still lists its address, which another task may have by now.
+        List<GivenAddress> inNetwork = given.stream()
+                .filter(each -> each.networkId().equals(joined.network.id()))
+                .toList();
+        for (GivenAddress each : inNetwork) {
+            EndpointRecord record = known.get(each.address());
             if (each.runs() && (record == null || record.getServiceDisabled())) {
                 differences.add(
                         where,
@@ -1096,6 +1097,7 @@ public final class ClusterNetworks implements AutoCloseable {
                         "let nodes reach each other at port 7946, TCP and UDP");
             }
         }
+        inNetwork.forEach(each -> known.remove(each.address()));
         joined.orphanedRecords()
                 .forEach(each -> NetworkNames.address(each.getEndpointIp()).ifPresent(known::remove));
         known.forEach((address, record) -> differences.add(

@@ -280,6 +280,8 @@ final class ClusterNetworksTest {
         run(web, "ip", "link", "add", "left", "type", "bridge");
         run(x, "ip", "address", "delete", "10.0.1.2/24", "dev", "eth0");
         NetworkNamespace.create(folder.resolve("a/overlay-gone"));
+        GivenAddress ofEndedTask = new GivenAddress(WEB.id(), ofX.address(), "job.1", false);
+        assertThat(differences(ofEndedTask, ofX, ofY)).isEmpty();
         assertThat(differences(ofX, new GivenAddress(WEB.id(), Subnet.address("10.0.1.4"), "shop.3", true)))
                 .containsExactlyInAnyOrder(
                         "10.0.1.3 cannot be reached: the kernel does not know that it is at node 192.0.2.2",

@@ -274,14 +274,14 @@ final class ClusterNetworksTest {
         GivenAddress ofY = new GivenAddress(WEB.id(), Subnet.address("10.0.1.3"), "shop.2", true);
         assertThat(differences(ofX, ofY)).isEmpty();
         assertThat(differences()).isEmpty();
+        GivenAddress ofEndedTask = new GivenAddress(WEB.id(), ofX.address(), "job.1", false);
+        assertThat(differences(ofEndedTask, ofX, ofY)).isEmpty();
 
         NetworkNamespace web = NetworkNamespace.at(folder.resolve("a/overlay-web000000000"));
         run(web, "bridge", "fdb", "delete", "02:42:0a:00:01:03", "dev", "vxlan0", "dst", "192.0.2.2");
         run(web, "ip", "link", "add", "left", "type", "bridge");
         run(x, "ip", "address", "delete", "10.0.1.2/24", "dev", "eth0");
         NetworkNamespace.create(folder.resolve("a/overlay-gone"));
-        GivenAddress ofEndedTask = new GivenAddress(WEB.id(), ofX.address(), "job.1", false);
-        assertThat(differences(ofEndedTask, ofX, ofY)).isEmpty();
         assertThat(differences(ofX, new GivenAddress(WEB.id(), Subnet.address("10.0.1.4"), "shop.3", true)))
                 .containsExactlyInAnyOrder(
                         "10.0.1.3 cannot be reached: the kernel does not know that it is at node 192.0.2.2",

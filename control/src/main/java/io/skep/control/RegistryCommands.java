@@ -106,7 +106,7 @@ final class RegistryCommands {
         }
     }
 
-    /** Dates a manifest anew that loses a tag to another: {@link RegistryExpiry} counts its week from then. */
+    /** Updates the time of a manifest that loses a tag to another: {@link RegistryExpiry} counts its week from then. */
     private static void renewReplaced(Transaction transaction, RegistryImage image) {
         RegistryImage before = transaction.state().registryImages().get(image.getId());
         if (before == null || before.getDigest().equals(image.getDigest())) {

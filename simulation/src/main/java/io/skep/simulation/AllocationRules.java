@@ -120,6 +120,7 @@ final class AllocationRules {
     private static boolean staysInUse(Change change, Node node, Network network) {
         return network.getSpec().getIngress()
                 || change.before().tasksOfNode(node.getId()).stream()
+                        .filter(task -> !Tasks.is(task, TaskState.NEW))
                         .map(task -> change.after().tasks().get(task.getId()))
                         .anyMatch(task -> task != null
                                 && !Tasks.isTerminal(task)

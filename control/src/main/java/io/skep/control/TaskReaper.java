@@ -164,6 +164,13 @@ final class TaskReaper implements Loop {
                 surplus--;
             }
         }
+        if (surplus > 0 && surplus < tasks.size() - limit) {
+            // A task may have been kept only because of a later one that is gone now.
+            List<Task> left = tasks.stream()
+                    .filter(task -> transaction.state().tasks().get(task.getId()) != null)
+                    .toList();
+            trim(transaction, service, left, limit);
+        }
     }
 
     /**

@@ -14,31 +14,31 @@
   </licenses>
 
   <modules>
-    <module>wire</module>
-    <module>certs</module>
-    <module>raft</module>
-    <module>store</module>
-    <module>control</module>
-    <module>manager</module>
-    <module>agent</module>
-    <module>linux</module>
-    <module>gossip</module>
-    <module>common</module>
-    <module>engine-wire</module>
-    <module>network</module>
-    <module>containerd</module>
-    <module>image</module>
-    <module>engine</module>
-    <module>task</module>
-    <module>build</module>
-    <module>api</module>
-    <module>daemon</module>
-    <module>dashboard</module>
-    <module>cli</module>
-    <module>simulation</module>
-    <module>load</module>
-    <module>e2e</module>
-    <module>lint</module>
+    <module>base/wire</module>
+    <module>base/engine-wire</module>
+    <module>base/common</module>
+    <module>base/linux</module>
+    <module>base/certs</module>
+    <module>cluster/raft</module>
+    <module>cluster/store</module>
+    <module>cluster/control</module>
+    <module>cluster/manager</module>
+    <module>cluster/agent</module>
+    <module>runtime/containerd</module>
+    <module>runtime/image</module>
+    <module>runtime/gossip</module>
+    <module>runtime/network</module>
+    <module>runtime/engine</module>
+    <module>runtime/builder</module>
+    <module>server/task</module>
+    <module>server/api</module>
+    <module>server/daemon</module>
+    <module>client/dashboard</module>
+    <module>client/cli</module>
+    <module>testing/simulation</module>
+    <module>testing/load</module>
+    <module>testing/e2e</module>
+    <module>testing/lint</module>
   </modules>
 
   <properties>
@@ -182,7 +182,7 @@
       </dependency>
       <dependency>
         <groupId>io.skep</groupId>
-        <artifactId>build</artifactId>
+        <artifactId>builder</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -1,0 +1,49 @@
+package io.skep.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * What people stored with earlier versions is there after an upgrade. The data is made by {@code src/test/data/make};
+ * there is a file for each format that ever was on the main branch.
+ */
+@ExtendWith(Evidence.class)
+@EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the containers in the data are of x64")
+class StoredDataTest {
+    private static final Path DATA = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data");
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void nothingIsLost(int format) throws Exception {
+        // Both names are in the data.
+        try (Lab lab = new Lab("stored", "10.97.0")) {
+            Host host = lab.add(1);
+            Path root = Files.createDirectories(host.folder().resolve("data"));
+            Path file = DATA.resolve("format-" + format + ".tar.xz");
+            Shell.run("tar", "-C", root.toString(), "--xattrs", "--xattrs-include=*", "-xJf", file.toString())
+                    .expect();
+            List<String> expected = Files.readAllLines(root.resolve("expected"));
+
+            host.startWithContainers();
+
+            Await.untilEquals(
+                    "containers that run again",
+                    Duration.ofSeconds(60),
+                    4,
+                    () -> host.docker("ps", "-q", "-f", "status=running")
+                            .lines()
+                            .size());
+            assertThat(Shell.run(DATA.resolve("describe").toString(), host.socket())
+                            .lines())
+                    .containsExactlyElementsOf(expected);
+        }
+    }
+}

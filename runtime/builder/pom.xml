@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>builder</artifactId>
-  <description>Images from Dockerfiles.</description>
+  <description>Builds images from Dockerfiles, for BuildKit and classic clients.</description>
 
   <dependencies>
     <dependency>

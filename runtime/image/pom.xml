@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>image</artifactId>
-  <description>Images: names, contents, registries, archives.</description>
+  <description>The image store, the registry client and image archives.</description>
 
   <dependencies>
     <dependency>

@@ -6,11 +6,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An image that a build begins with or takes files from.
+ * An image that a stage starts from or copies files from.
  *
- * @param name as it is to be shown
- * @param id the digest of its configuration
- * @param document its configuration as a tree, as images hold it
+ * @param name the display name
+ * @param id the digest of the image configuration
+ * @param document the image configuration as a JSON tree
  */
 public record BaseImage(String name, String id, Map<String, @Nullable Object> document) {
     public Platform platform() {

@@ -1,6 +1,6 @@
 package io.skep.build;
 
-/** Finds the images that a Dockerfile names. */
+/** Resolves the images that a Dockerfile references. */
 @FunctionalInterface
 public interface BaseImages {
     /**

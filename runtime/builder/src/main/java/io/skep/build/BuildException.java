@@ -3,7 +3,7 @@ package io.skep.build;
 import io.skep.build.dockerfile.DockerfileException;
 import io.skep.build.dockerfile.Lines;
 
-/** Says why there is no image, and which lines of the Dockerfile asked for what failed. */
+/** A build failure, with the Dockerfile lines of the instruction that failed. */
 public final class BuildException extends RuntimeException {
     private final transient Lines lines;
     private final int exitCode;

@@ -7,15 +7,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is asked for beside the Dockerfile.
+ * The options of a build, apart from the Dockerfile.
  *
- * @param target name or number of a stage, or empty for the last one
- * @param arguments for ARG; null for one that is named and not set
- * @param labels of the image; they win over those of the Dockerfile
- * @param platform such as linux/arm64, or empty for that of this host
- * @param hostPlatform that of this host
- * @param contexts what names stand for instead of stages and images: {@code docker-image://NAME}, {@code local:NAME}
- *     for a folder of the client's, or an address
+ * @param target stage name or index; empty for the last stage
+ * @param arguments build arguments; the value is null for one that is named but not set
+ * @param labels image labels, which override those of the Dockerfile
+ * @param platform the target platform, such as linux/arm64; empty for the host platform
+ * @param hostPlatform the platform of this host
+ * @param contexts named contexts that override stages and images: {@code docker-image://NAME}, {@code local:NAME} for a
+ *     client directory, or a URL
  */
 public record BuildRequest(
         String target,
@@ -44,7 +44,8 @@ public record BuildRequest(
         try {
             return Instant.ofEpochSecond(Long.parseLong(seconds));
         } catch (NumberFormatException | DateTimeException e) {
-            throw new BuildException("invalid " + DATE + ": " + seconds + " is no number of seconds", Lines.NONE);
+            throw new BuildException(
+                    "invalid " + DATE + " \"" + seconds + "\": expected a number of seconds", Lines.NONE);
         }
     }
 }

@@ -40,20 +40,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does what a {@link Plan} says: each step once, after those it needs.
+ * Executes a {@link Plan}: runs each step once, after its dependencies.
  *
- * <p>A step that an earlier build had is not done again. What it depends on is put into one digest: the files it begins
- * with, its instruction with all variables, and the contents of what it copies, but not their times.
+ * <p>A step that is in the build cache is not run again. The cache key is a digest of the parent file system, the
+ * instruction with all its variables, and the contents (but not the timestamps) of the files it copies.
  */
 public final class Builder {
     /**
-     * How a build is done.
+     * Execution settings of a build.
      *
-     * @param usesCache whether steps of earlier builds count in the stage of a name
-     * @param host limits and settings for the programs
-     * @param others steps that were made elsewhere
-     * @param shipsAll whether the layers that are not in the image leave this engine too
-     * @param date that all takes for now, so that the same files make the same image; or null
+     * @param usesCache whether the stage with a given name may use the build cache
+     * @param host resource limits and settings for RUN containers
+     * @param others build cache imported from other builders
+     * @param shipsAll whether layers that are not part of the image are exported too
+     * @param date fixed timestamp for reproducible builds (SOURCE_DATE_EPOCH), or null
      */
     public record Settings(
             Predicate<String> usesCache,
@@ -63,10 +63,10 @@ public final class Builder {
             boolean shipsAll) {}
 
     /**
-     * What was built.
+     * The result of a build for one platform.
      *
-     * @param document the configuration of an image of it, as a tree
-     * @param steps that made a layer, for builds elsewhere
+     * @param document the image configuration as a JSON tree
+     * @param steps cache records of the steps that created a layer, for export
      */
     public record Built(Map<String, @Nullable Object> document, Tree files, List<SharedSteps.Made> steps) {
         /** Returns it as an image whose manifest has these annotations. */
@@ -92,7 +92,7 @@ public final class Builder {
         }
     }
 
-    /** The files after a step, and when they were made. */
+    /** The file system after a step, and its creation time. */
     private record Made(Tree tree, String created) {}
 
     /** Grows when the same step makes other files than it did, so that no cache keeps the old ones alive. */
@@ -114,7 +114,7 @@ public final class Builder {
     private final Map<String, Path> fetched = new HashMap<>();
     private volatile Set<Step> shipped = Set.of();
 
-    /** Returns the files of an image that a plan names. */
+    /** Loads the file system of a base image. */
     @FunctionalInterface
     public interface BaseTrees {
         Tree of(BaseImage image) throws IOException, InterruptedException;
@@ -242,13 +242,13 @@ public final class Builder {
         };
     }
 
-    /** What makes files. */
+    /** Produces the result of a step. */
     @FunctionalInterface
     private interface Work {
         Made make() throws IOException, InterruptedException;
     }
 
-    /** Does something and tells of it; what goes wrong is blamed on the lines of the step. */
+    /** Runs a step and reports its progress. A failure is attributed to the step's Dockerfile lines. */
     private Made told(Step step, Work work, boolean cached) throws InterruptedException {
         progress.started(step);
         String failure = "context canceled";
@@ -422,7 +422,7 @@ public final class Builder {
         }
     }
 
-    /** Tells of a step that failed before it could begin. */
+    /** Reports a step that failed before it could start. */
     private BuildException before(Step step, String failure) throws InterruptedException {
         progress.started(step);
         progress.completed(step, false, failure);
@@ -468,7 +468,7 @@ public final class Builder {
                 }));
     }
 
-    /** What came from a server and is copied like other files. */
+    /** A downloaded source, which is copied like local files. */
     private record Part(Sources files, List<Sources.Source> sources, boolean unpack) {}
 
     private List<Part> fetch(Step.Copy step) throws IOException, InterruptedException {

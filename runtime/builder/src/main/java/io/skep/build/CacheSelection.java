@@ -15,20 +15,21 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Which part of the cache of builds a user means.
+ * Selects build cache entries for listing and pruning.
  *
- * @param filters as BuildKit writes them, such as {@code type==regular,id~=ab}; one of them must hold in all its parts
- * @param before when it was made, or used last if it is a folder
+ * @param filters in BuildKit syntax, such as {@code type==regular,id~=ab}; an entry must meet all conditions of at
+ *     least one filter
+ * @param before upper bound on the creation time, or on the last use for a cache directory
  */
 public record CacheSelection(List<String> filters, Instant before) {
     private static final Pattern CONDITION = Pattern.compile("(id|type|description)(==|!=|~=)\"?(.*?)\"?");
 
     /**
-     * Where a prune stops; each is 0 when nothing is said.
+     * Size limits of a prune; 0 means unset.
      *
-     * @param reservedBytes a cache of this size is pruned no further, whatever the others say
-     * @param usedBytesMax what the cache may take
-     * @param freeBytesMin what is to be free on its disk
+     * @param reservedBytes the size below which the cache is never pruned, whatever the other limits are
+     * @param usedBytesMax the maximum cache size
+     * @param freeBytesMin the minimum free space on the cache's disk
      */
     public record Limits(long reservedBytes, long usedBytesMax, long freeBytesMin) {
         long keptBytes(long usedBytes, long freeBytes) {
@@ -79,7 +80,7 @@ public record CacheSelection(List<String> filters, Instant before) {
         Matcher parts = CONDITION.matcher(text);
         if (!parts.matches()) {
             throw EngineException.invalid(
-                    "the filter " + text + " of the build cache is not there: use until, id, type or description");
+                    "invalid build cache filter \"" + text + "\": expected until, id, type or description");
         }
         Function<Kept, String> field = switch (parts.group(1)) {
             case "id" -> Kept::id;

@@ -20,24 +20,25 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A build as clients without BuildKit ask for it: one request with all files, and an answer of lines for people.
+ * A build for clients without BuildKit: one request carries the whole context, and the response is a stream of
+ * human-readable lines.
  *
- * <p>These clients read the image's id from the line {@code Successfully built}.
+ * <p>These clients parse the image ID from the {@code Successfully built} line.
  */
 public final class ClassicBuild {
     private static final int SHORT_ID_LENGTH = 12;
 
     /**
-     * What is asked for.
+     * The parameters of a classic build.
      *
-     * @param names of the image
-     * @param remote where the context is fetched from; empty when it comes with the request
-     * @param dockerfile path in the context
-     * @param pull whether newer bases are fetched
-     * @param quiet whether only the id is told
-     * @param host limits and settings of programs
-     * @param cacheFrom images whose steps count as made
-     * @param credentials what is to be told to the registry of an image
+     * @param names image tags
+     * @param remote URL of the context; empty if the context is the request body
+     * @param dockerfile path within the context
+     * @param pull whether to pull newer base images
+     * @param quiet whether to print only the image ID
+     * @param host resource limits and settings for RUN containers
+     * @param cacheFrom images to use as cache sources
+     * @param credentials returns the registry credentials for an image
      */
     public record Request(
             List<String> names,
@@ -94,12 +95,12 @@ public final class ClassicBuild {
         } catch (DockerfileException e) {
             throw EngineException.invalid(e.text());
         } catch (IOException e) {
-            throw EngineException.internal("the context cannot be read: " + e.getMessage(), e);
+            throw EngineException.internal("failed to read build context: " + e.getMessage(), e);
         }
         EngineImages images = new EngineImages(
                 engine.images(), request.pull(), request.credentials(), request.quiet() ? each -> {} : progress);
         Plan plan = Planner.plan(file, request.plan(), images);
-        Emulation.require(plan, "build on a board that has it, or with docker buildx, which finds one");
+        Emulation.require(plan, "build on a node with that platform, or use docker buildx, which selects one");
         Builder.Built built;
         try (SharedSteps steps = stepsElsewhere(engine)) {
             built = build(bench, images, folder, plan, steps);
@@ -116,7 +117,7 @@ public final class ClassicBuild {
             } catch (IOException | EngineException e) {
                 // The steps of one that is here are known anyhow.
                 if (!request.quiet() && !engine.images().has(name)) {
-                    say("[Warning] " + name + " is no cache for this build: " + e.getMessage() + "\n");
+                    say("[Warning] failed to import build cache from " + name + ": " + e.getMessage() + "\n");
                 }
             }
         }
@@ -163,14 +164,14 @@ public final class ClassicBuild {
         return digest.substring(digest.indexOf(':') + 1).substring(0, SHORT_ID_LENGTH);
     }
 
-    /** Writes the lines that people know from this kind of build. */
+    /** Reports progress in the text format of the classic builder. */
     private final class Told implements Progress {
         /** The Docker daemon colours standard error, and clients tell the streams apart by that. */
         private static final String RED = "\u001b[91m";
 
         private static final String RESET = "\u001b[0m";
 
-        /** What is told is one text for all steps. */
+        /** The output is a single text stream, so steps run sequentially. */
         @Override
         public boolean isSideBySide() {
             return false;

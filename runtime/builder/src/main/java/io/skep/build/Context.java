@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** What a client gives to a build: its files, and its secrets. */
+/** The files and secrets that a client provides to a build. */
 @FunctionalInterface
 public interface Context extends Logins {
     /** Returns the folder they are in; fetches them at the first time. */
@@ -16,7 +16,7 @@ public interface Context extends Logins {
      * @param name by which the client gave it
      */
     default Path folder(Step.Files files, String name) throws IOException, InterruptedException {
-        throw new IOException("the client gives no folder " + name);
+        throw new IOException("build context " + name + " was not provided by the client");
     }
 
     /** Returns a word for what is in one of these folders, which stays the same from build to build while that does. */

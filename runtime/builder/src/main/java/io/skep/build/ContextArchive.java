@@ -10,7 +10,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The context as clients without BuildKit send it: one archive of all, packed or not. */
+/** Extracts the build context of a classic client: a single tar archive, optionally compressed. */
 final class ContextArchive {
     private ContextArchive() {}
 

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Reads the Dockerfile and its like from a folder that a client sent, whose links lead nowhere else. */
+/** Reads the Dockerfile and .dockerignore from a context directory. Symbolic links cannot escape the directory. */
 public final class ContextFiles {
     private static final String IGNORE_FILE = ".dockerignore";
 
@@ -34,7 +34,7 @@ public final class ContextFiles {
         try {
             ignored = new PathPatterns(IgnoreFile.patterns(SourceText.decode(IGNORE_FILE, bytes)));
         } catch (IllegalArgumentException e) {
-            throw EngineException.invalid(".dockerignore is not understood: " + e.getMessage());
+            throw EngineException.invalid("failed to parse .dockerignore: " + e.getMessage());
         }
         if (!SourceText.charset(bytes).equals(StandardCharsets.UTF_8)) {
             removeAll(folder, ignored);
@@ -81,8 +81,8 @@ public final class ContextFiles {
             try {
                 Path file = Root.path(fd);
                 if (!Files.isRegularFile(file) || Files.size(file) > Dockerfile.BYTES_MAX) {
-                    throw EngineException.invalid(
-                            "the Dockerfile (" + name + ") is no file of up to " + Dockerfile.BYTES_MAX + " bytes");
+                    throw EngineException.invalid("invalid Dockerfile \"" + name
+                            + "\": expected a regular file of at most " + Dockerfile.BYTES_MAX + " bytes");
                 }
                 return Optional.of(Files.readAllBytes(file));
             } finally {

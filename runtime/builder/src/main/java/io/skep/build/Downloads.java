@@ -6,7 +6,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Lets a step be given up while a server is silent: an interrupt closes the socket of a virtual thread only. */
+/**
+ * Runs a download on a virtual thread, so that a step can be canceled while the server is unresponsive: an interrupt
+ * closes a socket only on a virtual thread.
+ */
 final class Downloads {
     private Downloads() {}
 

@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Whether programs of another platform run here, as the kernel lets an emulator run them (binfmt_misc). */
+/** Detects which platforms this host can run, natively or through an emulator registered with binfmt_misc. */
 public final class Emulation {
     private static final Path HANDLERS = Path.of("/proc/sys/fs/binfmt_misc");
 
@@ -42,22 +42,22 @@ public final class Emulation {
     /**
      * Goes on when all programs of a plan run here.
      *
-     * @param elsewhere what is to be said of other boards
+     * @param elsewhere advice on building on other nodes, for the error message
      * @throws BuildException when one does not
      */
     public static void require(Plan plan, String elsewhere) {
         plan.programs().forEach((platform, lines) -> {
             if (!isNative(platform) && !emulated(HANDLERS).contains(platform.architecture())) {
                 throw new BuildException(
-                        "RUN needs the platform " + platform + ", which this board (" + Platform.host()
-                                + ") has not and does not emulate; " + elsewhere
-                                + ", or install qemu-user-static and binfmt-support here",
+                        "RUN requires platform " + platform + ", which this node (" + Platform.host()
+                                + ") cannot run or emulate; " + elsewhere
+                                + ", or install qemu-user-static and binfmt-support on this node",
                         lines);
             }
         });
     }
 
-    /** Returns the platforms whose programs run here: the board's own first, the emulated ones last. */
+    /** Returns the platforms that this host can run: native ones first, emulated ones last. */
     public static List<Platform> platforms() {
         return Stream.concat(
                         Platform.host().runnable().stream(),

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/** The images of the engine as bases: one that is here is taken, another is fetched from its registry. */
+/** Resolves base images from the local image store, and pulls those that are missing. */
 public final class EngineImages implements BaseImages {
     private final Images images;
     private final boolean pull;
@@ -25,7 +25,7 @@ public final class EngineImages implements BaseImages {
      * Looks into a store of images.
      *
      * @param pull whether registries are asked even for what is here
-     * @param credentials what is to be told to the registry of an image, as in X-Registry-Auth
+     * @param credentials returns the registry credentials for an image, in X-Registry-Auth format
      */
     public EngineImages(
             Images images, boolean pull, UnaryOperator<String> credentials, Consumer<ImageProgress> progress) {
@@ -75,7 +75,7 @@ public final class EngineImages implements BaseImages {
     public Workbench.Tree tree(BaseImage image, Workbench bench) {
         Images.Parts parts = found.get(image.id());
         if (parts == null) {
-            throw new IllegalStateException(image.name() + " was not looked for");
+            throw new IllegalStateException("base image " + image.name() + " has not been resolved");
         }
         return bench.tree(parts);
     }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Permissions as {@code --chmod} says them: {@code 640}, or {@code u+x,go-w}. */
+/** A parsed {@code --chmod} value: octal ({@code 640}) or symbolic ({@code u+x,go-w}). */
 final class FileMode {
     private static final Pattern CLAUSE = Pattern.compile("([ugoa]*)((?:[-+=][rwxXst]*)+)");
     private static final Pattern CHANGE = Pattern.compile("([-+=])([rwxXst]*)");

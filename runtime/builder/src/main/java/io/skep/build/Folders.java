@@ -9,7 +9,7 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the folders that WORKDIR and COPY need. */
+/** Creates the directories that WORKDIR and COPY need, with their parents. */
 final class Folders {
     static final int MODE = 0755;
     private static final int SET_GROUP = 02000;

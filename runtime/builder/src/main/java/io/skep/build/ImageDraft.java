@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The configuration of an image that is being made: what its base says, as far as nothing else is said. */
+/** The mutable configuration of an image under construction, initialized from its base image. */
 final class ImageDraft {
     private final Map<String, @Nullable Object> document;
     private final Map<String, @Nullable Object> config;

@@ -3,9 +3,7 @@ package io.skep.build;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 
-/**
- * Digests of what was read before, by something that changes whenever they do; those used longest ago are forgotten.
- */
+/** An LRU cache of content digests. The key must change whenever the content does. */
 final class KnownDigests<K> {
     private final int countMax;
     private final LinkedHashMap<K, byte[]> digests = new LinkedHashMap<>(16, 0.75f, true);
@@ -14,7 +12,7 @@ final class KnownDigests<K> {
         this.countMax = countMax;
     }
 
-    /** Reads files. */
+    /** Computes a digest by reading the files. */
     @FunctionalInterface
     interface Reading {
         byte[] digest() throws IOException;

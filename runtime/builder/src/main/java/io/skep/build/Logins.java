@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** What a client lends to a build to be let in elsewhere. */
+/** The secrets and SSH agents that a client makes available to a build. */
 public interface Logins {
     /** Those of a client that has no way to. */
     Logins NONE = new Logins() {};

@@ -37,7 +37,7 @@ final class MountOptions {
      * Reads options.
      *
      * @param expand replaces variables in the values
-     * @throws IllegalArgumentException with BuildKit's words
+     * @throws IllegalArgumentException with BuildKit's error message
      */
     MountOptions(String text, UnaryOperator<String> expand) {
         for (String field : text.split(",", -1)) {
@@ -70,7 +70,8 @@ final class MountOptions {
             case "1", "t", "true" -> "true";
             case "0", "f", "false" -> "false";
             default ->
-                throw new IllegalArgumentException("invalid value for " + name + ": " + value + "; say true or false");
+                throw new IllegalArgumentException(
+                        "invalid value for " + name + ": " + value + "; expected true or false");
         };
     }
 

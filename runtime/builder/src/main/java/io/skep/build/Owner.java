@@ -9,7 +9,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 
-/** Whom files belong to, by the numbers that are written on the disk. */
+/** The numeric user and group ID of a file. */
 record Owner(int user, int group) {
     static final Owner ROOT = new Owner(0, 0);
     private static final int FILE_BYTES_MAX = 1 << 20;

@@ -16,13 +16,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is to be done for an image.
+ * The steps and image configuration that a Dockerfile resolves to.
  *
- * @param result the files of the image
- * @param document its configuration as a tree, without the parts that are known when it is made
- * @param history what happened since the base
- * @param unusedArguments names of arguments that no ARG asked for
- * @param instructions those of all stages that are built, in the order of the Dockerfile
+ * @param result the step that produces the image's file system
+ * @param document the image configuration as a JSON tree, without the fields that are known only after the build
+ * @param history the history entries added on top of the base image
+ * @param unusedArguments build arguments that no ARG consumed
+ * @param instructions the instructions of all stages that are built, in Dockerfile order
  */
 public record Plan(
         Step result,
@@ -31,16 +31,16 @@ public record Plan(
         List<String> unusedArguments,
         List<Instruction> instructions) {
     /**
-     * An instruction as the classic builder lists it.
+     * An instruction as the classic builder prints it.
      *
-     * @param files of its stage after it; null outside a stage
+     * @param files the stage's file system after the instruction; null outside a stage
      */
     public record Instruction(String text, @Nullable Step files) {}
 
     /**
-     * An entry of the history.
+     * An entry of the image history.
      *
-     * @param step that made a layer, or null when nothing but the configuration changed
+     * @param step the step that created the layer; null if only the configuration changed
      */
     public record Happening(String createdBy, @Nullable Step step) {}
 

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Applies the rules that need the values of variables or the context, while a Dockerfile is planned. */
+/** Applies the lint rules that need variable values or the build context, during planning. */
 public final class PlanCheck {
     private final Warnings warnings;
     private final PathPatterns ignored;

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a plan of a Dockerfile: which steps lead to the image, and what its configuration says. Stages that the image
- * does not need are not looked at, nor are their bases.
+ * Converts a Dockerfile into a {@link Plan}: the steps that produce the image, and its configuration. Stages that the
+ * target does not depend on are skipped, and their base images are not resolved.
  */
 public final class Planner {
     static final String SCRATCH = "scratch";
@@ -301,10 +301,9 @@ public final class Planner {
                     find(image, platform, lines), new Label("[context " + name + "] " + image, image, lines));
         }
         String shown = Remote.withoutLogins(address);
-        if (!address.startsWith(Step.Files.LOCAL) && !RemoteFiles.isAddress(address)) {
+        if (!address.startsWith(Step.Files.LOCAL) && Remote.of(address).isEmpty()) {
             throw new BuildException(
-                    "the context " + name + "=" + shown + " is not there: give a folder, an image or an address",
-                    lines);
+                    "invalid build context " + name + "=" + shown + ": expected a directory, an image or a URL", lines);
         }
         return new Step.Files(address, new Label("[context " + name + "] load " + shown, name, lines));
     }
@@ -362,7 +361,7 @@ public final class Planner {
             try {
                 entries.addAll(Dockerfile.trigger(instruction));
             } catch (DockerfileException e) {
-                throw new BuildException("ONBUILD of " + image + " is not understood: " + e.text(), Lines.NONE);
+                throw new BuildException("failed to parse ONBUILD trigger of " + image + ": " + e.text(), Lines.NONE);
             }
         }
         return entries;

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Reads what EXPOSE says: {@code 80}, {@code 53/udp}, {@code 7000-7002}, {@code 8080:80}. */
+/** Parses EXPOSE arguments: {@code 80}, {@code 53/udp}, {@code 7000-7002}, {@code 8080:80}. */
 final class Ports {
     private static final int PORT_MAX = 65_535;
 
@@ -14,7 +14,7 @@ final class Ports {
     /**
      * Returns ports as images name them.
      *
-     * @throws IllegalArgumentException with Docker's words
+     * @throws IllegalArgumentException with Docker's error message
      */
     static List<String> parse(String text) {
         int slash = text.indexOf('/');

@@ -2,14 +2,14 @@ package io.skep.build;
 
 import org.jspecify.annotations.Nullable;
 
-/** Hears how a build gets on. */
+/** Receives the progress events of a build. */
 public interface Progress {
-    /** Whether steps may be under way side by side. */
+    /** Whether steps may run in parallel. */
     default boolean isSideBySide() {
         return true;
     }
 
-    /** An instruction begins. Called only if steps do not run side by side. */
+    /** Reports the start of an instruction. Called only if steps run sequentially. */
     default void instruction(int number, int count, String text) {}
 
     /** A step begins. */

@@ -6,11 +6,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something to be fetched: a file by HTTP, or the files of a git repository.
+ * The URL of a remote source: a file served over HTTP, or a Git repository.
  *
- * @param address as written, without what says which part of a repository is meant
- * @param reference branch, tag or commit of a repository; empty for its default branch
- * @param folder within the repository
+ * @param address the URL as written, without the fragment that selects a Git reference and subdirectory
+ * @param reference Git branch, tag or commit; empty for the default branch
+ * @param folder subdirectory within the repository
  */
 public record Remote(String address, boolean isGit, String reference, String folder) {
     private static final Pattern GIT = Pattern.compile(

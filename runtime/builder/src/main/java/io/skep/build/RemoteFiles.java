@@ -29,10 +29,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Fetches what a build takes from elsewhere: files by HTTP, and the files of git repositories.
+ * Fetches the remote sources of a build: HTTP files and Git repositories.
  *
- * <p>How to log in is asked of the client as secrets. It is told to the server alone: not to a program's arguments, not
- * to a file, and failures are told without it.
+ * <p>Credentials are requested from the client as build secrets and sent only to the server. They never appear in
+ * process arguments, files or error messages.
  */
 public final class RemoteFiles {
     private static final int REDIRECTIONS_MAX = 10;
@@ -46,11 +46,6 @@ public final class RemoteFiles {
         this.logins = logins;
     }
 
-    /** Whether a text is an address that can be fetched. */
-    public static boolean isAddress(String text) {
-        return Remote.of(text).isPresent();
-    }
-
     /**
      * Fetches a whole context: a repository, an archive, or a file alone.
      *
@@ -60,7 +55,8 @@ public final class RemoteFiles {
      */
     public Path context(String address, String name, boolean keepsGit) throws IOException, InterruptedException {
         Remote remote = Remote.of(address)
-                .orElseThrow(() -> new IOException("nothing can be fetched from " + Remote.withoutLogins(address)));
+                .orElseThrow(() -> new IOException("invalid remote context \"" + Remote.withoutLogins(address)
+                        + "\": expected an HTTP or Git URL"));
         if (remote.isGit()) {
             return repository(remote, "", keepsGit);
         }
@@ -142,7 +138,7 @@ public final class RemoteFiles {
             if (status / 100 == 3 && location != null) {
                 uri = uri.resolve(location);
                 if (!String.valueOf(uri.getScheme()).toLowerCase(Locale.ROOT).matches("https?")) {
-                    throw new IOException("a redirection leads to " + uri.getScheme());
+                    throw new IOException("failed to follow redirect: unsupported URL scheme " + uri.getScheme());
                 }
                 connection.disconnect();
                 continue;
@@ -153,7 +149,7 @@ public final class RemoteFiles {
             }
             return connection;
         }
-        throw new IOException("more than " + REDIRECTIONS_MAX + " redirections");
+        throw new IOException("stopped after " + REDIRECTIONS_MAX + " redirects");
     }
 
     private Optional<String> login(URI uri) throws IOException {
@@ -199,7 +195,8 @@ public final class RemoteFiles {
         Files.setAttribute(folder, "unix:mode", 0755);
         String reference = remote.reference().isEmpty() ? "HEAD" : remote.reference();
         if (reference.startsWith("-") || remote.address().startsWith("-")) {
-            throw new IOException("git knows no reference " + reference);
+            throw new IOException("invalid git source (reference \"" + reference
+                    + "\"): the URL and reference must not start with a dash");
         }
         git(folder, environment, "init", "--quiet");
         git(folder, environment, "remote", "add", "origin", Remote.withoutLogin(remote.address()));
@@ -233,7 +230,7 @@ public final class RemoteFiles {
             }
             return part;
         } catch (NoSuchFileException e) {
-            throw new IOException("the repository has no folder " + remote.folder(), e);
+            throw new IOException("directory " + remote.folder() + " not found in git repository", e);
         }
     }
 
@@ -287,7 +284,8 @@ public final class RemoteFiles {
         try {
             process = builder.start();
         } catch (IOException e) {
-            throw new IOException("git is needed for this, and this node has none: install the package git", e);
+            throw new IOException(
+                    "failed to run git, which Git sources require: install the git package on this node", e);
         }
         try (InputStream said = Files.newInputStream(output)) {
             process.getOutputStream().close();

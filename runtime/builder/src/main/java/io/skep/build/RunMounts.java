@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What is mounted for the program of one RUN: files of others, caches, secrets and agents. */
+/** The mounts of one RUN step: bind mounts, cache mounts, secrets and SSH agents. */
 final class RunMounts implements Closeable {
     private final Step.Run step;
     private final Workbench bench;
@@ -32,7 +32,7 @@ final class RunMounts implements Closeable {
     private final HostConfig.Builder host = HostConfig.newBuilder();
     private final Deque<Closeable> open = new ArrayDeque<>();
 
-    /** Returns files that are no layer; null stands for the context. */
+    /** Resolves a named context to its directory; null selects the main context. */
     @FunctionalInterface
     interface GivenFolders {
         Path of(Step.@Nullable Files files) throws IOException, InterruptedException;

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Steps that builds elsewhere made, as images in registries or directories tell of them: the configuration of such an
- * image says which step each of its layers came of. A layer is fetched when a build has the same step.
+ * Build cache imported from images in registries or client directories. The configuration of such an image maps cache
+ * keys to its layers. A layer is fetched only on a cache hit.
  */
 public final class SharedSteps implements AutoCloseable {
     /** What the list is called in the configuration of an image. */
@@ -36,10 +36,10 @@ public final class SharedSteps implements AutoCloseable {
     private record Found(LayerSource source, ContentDescriptor layer, String diffId, String created) {}
 
     /**
-     * A step that was made.
+     * The cache record of an executed step.
      *
-     * @param key digest of all that it depends on
-     * @param diffId digest of its layer without compression
+     * @param key the cache key, a digest of all inputs of the step
+     * @param diffId the digest of the uncompressed layer
      */
     public record Made(String key, ContentDescriptor layer, String diffId, String created) {
         static Made of(String key, Tree tree, String created) {
@@ -47,7 +47,7 @@ public final class SharedSteps implements AutoCloseable {
         }
     }
 
-    /** Fetches a layer and puts it upon files. */
+    /** Fetches a layer and applies it to a file system. */
     @FunctionalInterface
     public interface LayerSource {
         Tree fetch(Workbench bench, ContentDescriptor layer, String diffId, Tree on)
@@ -92,12 +92,12 @@ public final class SharedSteps implements AutoCloseable {
                     Downloads.await(() -> found.source().fetch(bench, found.layer(), found.diffId(), on)),
                     found.created()));
         } catch (IOException e) {
-            LOG.info("a step is done again, as its layer cannot be fetched: {}", e.getMessage());
+            LOG.info("build: failed to fetch cached layer, running the step instead: {}", e.getMessage());
             return Optional.empty();
         }
     }
 
-    /** Lets an image tell which steps made its layers. */
+    /** Embeds the cache records of an image's layers in its configuration. */
     public static void tell(Map<String, @Nullable Object> document, List<String> diffIds, List<Made> made) {
         List<Object> listed = new ArrayList<>();
         for (Made step : made) {
@@ -112,7 +112,7 @@ public final class SharedSteps implements AutoCloseable {
         document.put(FIELD, listed);
     }
 
-    /** Returns the steps that an image tells of, which does not do so any more. */
+    /** Removes the cache records from an image configuration and returns them. */
     public static List<Made> take(Map<String, @Nullable Object> document, Tree files) throws IOException {
         List<Made> made = new ArrayList<>();
         for (Json step : Json.parse(Json.write(document)).objects(FIELD)) {

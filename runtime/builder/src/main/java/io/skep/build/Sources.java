@@ -19,19 +19,19 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The files that a COPY means: found under a root that nobody changes meanwhile, in an order that does not depend on
- * the disk.
+ * Resolves the source paths and patterns of a COPY. The tree must not change meanwhile. Files are returned in sorted
+ * order, independent of the file system.
  */
 final class Sources {
     private static final int DEPTH_MAX = 1024;
 
     /**
-     * One thing that is copied.
+     * A file or directory to copy.
      *
-     * @param name by which it was asked for
-     * @param path where it really is
-     * @param place its own path below the target, which COPY --parents keeps; empty for all other copies
-     * @param alone whether a folder is meant without what is in it, as one on the way to a source is
+     * @param name the path as requested
+     * @param path the resolved path on the host
+     * @param place the path below the destination that COPY --parents preserves; empty for other copies
+     * @param alone whether to copy a directory without its contents, as for the parents of a source
      */
     record Source(String name, Path path, Status status, String place, boolean alone) {
         String lastName() {
@@ -39,7 +39,7 @@ final class Sources {
         }
     }
 
-    /** Sees a file; its path is relative to the target. */
+    /** Visits a file, given with its path relative to the destination. */
     @FunctionalInterface
     interface Visitor {
         void visit(Path file, String path, Status status) throws IOException;
@@ -195,7 +195,7 @@ final class Sources {
 
     private void walk(Path folder, String parent, int depth, Visitor visitor) throws IOException {
         if (depth > DEPTH_MAX) {
-            throw new IOException(parent + " lies more than " + DEPTH_MAX + " folders deep");
+            throw new IOException("directory " + parent + " is nested more than " + DEPTH_MAX + " levels deep");
         }
         for (Path file : list(folder)) {
             String path = join(parent, FileNames.text(file.getFileName()));

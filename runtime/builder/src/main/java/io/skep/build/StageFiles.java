@@ -6,7 +6,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one COPY takes from a stage or an image. Layers never change, so they are mounted only for what is not known.
+ * The sources of a COPY from a stage or an image. Layers are immutable, so they are mounted only if the digest is not
+ * cached or the files must be copied.
  */
 final class StageFiles implements AutoCloseable {
 

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** One stage while its commands are followed: its files so far, its image's configuration, its variables. */
+/** Applies the commands of one stage in order, tracking its file system, image configuration and variables. */
 final class StagePlan {
     private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     private static final List<String> SHELL = List.of("/bin/sh", "-c");
@@ -74,7 +74,7 @@ final class StagePlan {
     /** Begins a stage where another ended. */
     static StagePlan on(Planner planner, Stage stage, String shownName, StagePlan other) {
         ImageDraft image = other.image.copy();
-        List<Stage.Entry> triggers = Planner.triggers("the stage " + stage.base(), image.texts("OnBuild"));
+        List<Stage.Entry> triggers = Planner.triggers("stage " + stage.base(), image.texts("OnBuild"));
         image.put("OnBuild", null);
         return new StagePlan(
                 planner,

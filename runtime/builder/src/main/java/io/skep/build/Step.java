@@ -5,14 +5,14 @@ import io.skep.engine.Workbench;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One file system of a build: what it is made of, and how. Steps form a graph without circles. */
+/** A node of the build graph: an operation that produces a file system from its inputs. The graph is acyclic. */
 public sealed interface Step {
     /**
-     * How a step is shown.
+     * The description of a step in progress output.
      *
      * @param title such as {@code [web 2/3] RUN make}
-     * @param text the instruction alone
-     * @param stage name of the stage whose layer it makes, or empty
+     * @param text the instruction without the prefix
+     * @param stage the name of the stage that the layer belongs to, or empty
      */
     record Label(String title, String text, Lines lines, String stage) {
         Label(String title, String text, Lines lines) {
@@ -22,16 +22,16 @@ public sealed interface Step {
 
     Label label();
 
-    /** Nothing at all. */
+    /** The empty file system. */
     record Scratch(Label label) implements Step {}
 
-    /** The files of an image. */
+    /** The file system of a base image. */
     record Base(BaseImage image, Label label) implements Step {}
 
     /**
-     * Files that a client or a server has, which are no layer.
+     * A named context on the client or a server. It is not a layer.
      *
-     * @param address of a server, or {@code local:} and the name of a folder of the client's
+     * @param address a URL, or {@code local:} followed by the name of a client directory
      */
     record Files(String address, Label label) implements Step {
         static final String LOCAL = "local:";
@@ -42,11 +42,11 @@ public sealed interface Step {
     }
 
     /**
-     * What a program leaves behind.
+     * Runs a command and captures its file system changes.
      *
-     * @param script what is put into a file for it, whose path is its last argument; or null
+     * @param script contents of a script file whose path is the last argument; or null
      * @param network default, none or host
-     * @param platform that the program is for; empty when its image does not say
+     * @param platform the platform of the command; empty if the image does not declare one
      */
     record Run(
             Step on,
@@ -65,19 +65,19 @@ public sealed interface Step {
             implements Step {}
 
     /**
-     * A folder that must be there.
+     * Creates a directory if it does not exist.
      *
-     * @param user owner of what is made
+     * @param user the owner of created directories
      */
     record Folder(Step on, String path, String user, Label label) implements Step {}
 
     /**
-     * Files from elsewhere.
+     * Copies files into the file system (COPY and ADD).
      *
-     * @param from a step whose files are meant; null for the context
-     * @param sources paths there, or patterns
-     * @param fetched what comes from servers
-     * @param unpack whether archives are unpacked
+     * @param from the step that provides the sources; null for the context
+     * @param sources source paths or patterns
+     * @param fetched remote sources
+     * @param unpack whether archives are extracted
      */
     record Copy(
             Step on,
@@ -95,41 +95,44 @@ public sealed interface Step {
             implements Step {}
 
     /**
-     * What ADD takes from a server.
+     * A remote source of ADD.
      *
-     * @param checksum of the file, or commit of the repository; empty for any
-     * @param keepsGit whether a repository is kept beside its files
-     * @param unpack whether it is unpacked if it is an archive
+     * @param checksum the expected file digest or Git commit; empty to accept any
+     * @param keepsGit whether the .git directory is kept
+     * @param unpack whether an archive is extracted
      */
     record Fetched(Remote remote, String checksum, boolean keepsGit, boolean unpack) {}
 
-    /** A file that stands in the Dockerfile. */
+    /**
+     * A file defined by a heredoc. Its {@code toString()} is part of the cache key, so renaming the record or a
+     * component invalidates caches.
+     */
     record Inline(String name, String content) {}
 
-    /** Permissions and owner of what is mounted. */
+    /** The mode and owner of a mount. */
     record Access(int mode, int user, int group) {}
 
     /**
-     * Something that a program is told and that is kept nowhere.
+     * A build secret, which is exposed to a command and never persisted.
      *
-     * @param target path of a file with it; empty for none
-     * @param variable that has it as its value; empty for none
-     * @param isRequired whether a client must give it
+     * @param target the path of the secret file; empty for none
+     * @param variable the environment variable to set; empty for none
+     * @param isRequired whether the step fails if the client does not provide it
      */
     record Secret(String id, String target, String variable, boolean isRequired, Access access) {}
 
     /**
-     * An SSH agent of the client's, which a program can ask.
+     * An SSH agent of the client, forwarded to a command.
      *
-     * @param target path of its socket
+     * @param target the path of the agent socket
      */
     record Agent(String id, String target, boolean isRequired, Access access) {}
 
     /**
-     * What a program sees beside its file system.
+     * A bind, cache or tmpfs mount of a RUN step.
      *
-     * @param from a step whose files are meant; null for the context
-     * @param sharing of a folder that is kept
+     * @param from the step that provides the files; null for the context
+     * @param sharing the sharing mode of a cache mount
      */
     record Mount(
             Kind kind,

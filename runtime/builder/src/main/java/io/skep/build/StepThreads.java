@@ -11,10 +11,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does steps, each once, and those that need nothing of each other side by side. The first that fails ends all others,
- * and all have ended when {@link #finish} returns.
+ * Runs each step once, and independent steps in parallel. The first failure cancels all other steps. All steps have
+ * terminated when {@link #finish} returns.
  *
- * @param <T> what a step makes
+ * @param <T> the result of a step
  */
 final class StepThreads<T> {
     private final Work<T> work;
@@ -31,7 +31,7 @@ final class StepThreads<T> {
     private final ExecutorService workers = Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("build-step-", 0).factory());
 
-    /** Does one step; asks for the results of those before it. */
+    /** Executes one step. May request the results of its dependencies. */
     @FunctionalInterface
     interface Work<T> {
         T of(Step step) throws InterruptedException;
@@ -43,7 +43,7 @@ final class StepThreads<T> {
         this.sideBySide = sideBySide;
     }
 
-    /** Begins something beside the steps, which is given up when they have ended. */
+    /** Starts a background task, which is canceled when the steps have finished. */
     void beside(Runnable action) {
         workers.execute(action);
     }
@@ -145,7 +145,7 @@ final class StepThreads<T> {
                 case RuntimeException failure -> throw failure;
                 case Error error -> throw error;
                 case null, default -> {
-                    InterruptedException given = new InterruptedException("the build was given up");
+                    InterruptedException given = new InterruptedException("build canceled");
                     given.initCause(e);
                     throw given;
                 }

@@ -3,7 +3,7 @@ package io.skep.build;
 import java.util.Locale;
 import java.util.Set;
 
-/** The signals that an image may name for its end. */
+/** Validates the signal names and numbers of STOPSIGNAL. */
 final class StopSignals {
     private static final int NUMBER_MAX = 64;
     private static final Set<String> NAMES = Set.of(

@@ -27,11 +27,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies files into a tree as COPY and ADD do: a folder means what is in it, a target folder that is there keeps its
- * owner and mode, files are replaced, times, permissions and capabilities stay.
+ * Copies files into a file system with the semantics of COPY and ADD: a directory source means its contents, an
+ * existing destination directory keeps its owner and mode, existing files are replaced, and timestamps, permissions and
+ * capabilities are preserved.
  *
- * <p>The tree is mounted for this build alone. The way to the target may lead over links, which are followed under the
- * root of the tree; below it none is.
+ * <p>The file system is mounted for this build only. Symbolic links in the destination path are resolved within its
+ * root; links below the destination are never followed.
  */
 final class TreeCopy {
 
@@ -85,7 +86,8 @@ final class TreeCopy {
     void end() throws IOException {
         for (Step.Inline inline : step.inlines()) {
             if (inline.name().contains("/")) {
-                throw new IOException("the document " + inline.name() + " cannot name a file: leave the slash out");
+                throw new IOException(
+                        "invalid heredoc name \"" + inline.name() + "\": expected a file name without a slash");
             }
             Path to = place(inline.name());
             clear(to);
@@ -233,7 +235,7 @@ final class TreeCopy {
             return;
         }
         if (there.isFolder()) {
-            throw new IOException("cannot overwrite the folder " + to.getFileName() + " with a file");
+            throw new IOException("cannot overwrite directory " + to.getFileName() + " with a file");
         }
         Files.deleteIfExists(to);
     }

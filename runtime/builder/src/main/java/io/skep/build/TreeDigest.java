@@ -13,7 +13,10 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.List;
 
-/** Says by one digest what files are: names below what was asked for, permissions, owners, contents, but no times. */
+/**
+ * Computes the content digest of a set of files for cache keys. It covers relative paths, permissions, owners and
+ * contents, but not timestamps.
+ */
 final class TreeDigest {
     private static final int EXECUTABLE = 0111;
     private static final int CHUNK_BYTES = 64 << 10;
@@ -29,7 +32,7 @@ final class TreeDigest {
     private record Selection(
             String version, List<String> sources, List<String> excludes, boolean parents, boolean owners) {}
 
-    /** A file, by what the kernel changes with each write. */
+    /** Identifies a version of a file by metadata that the kernel updates on every write. */
     private record Version(long fileSystem, long inode, long sizeBytes, long changedNanos) {}
 
     private final MessageDigest digest = Digests.sha256();

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the kernel tells of emulators, as Linux 6.1 writes it for Debian's packages. */
+/** Tests emulator detection with the binfmt_misc entries of Debian's packages on Linux 6.1. */
 class EmulationTest {
     @Test
     void anEmulatorCountsWhileItIsEnabled(@TempDir Path handlers) throws Exception {

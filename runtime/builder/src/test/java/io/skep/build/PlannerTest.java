@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What Dockerfiles lead to; texts and configurations are what dockerd 28.5.2 made of the same. */
+/** Tests planning. The expected messages and configurations are from dockerd 28.5.2. */
 final class PlannerTest {
     private final List<String> asked = new ArrayList<>();
 
@@ -237,7 +237,7 @@ final class PlannerTest {
         Step.Files own = (Step.Files) ((Step.Copy) last.on()).from();
         assertThat(plan.paths(own)).containsExactly("x/y");
         assertThat(plan.paths(null)).isEmpty();
-        assertThatThrownBy(() -> plan("FROM far\n", request)).hasMessageContaining("far=ftp://x is not there");
+        assertThatThrownBy(() -> plan("FROM far\n", request)).hasMessageContaining("invalid build context far=ftp://x");
     }
 
     @Test

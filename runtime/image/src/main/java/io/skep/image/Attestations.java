@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The attestation manifests of an index, such as provenance and SBOM. They are not images: their blobs are stored and
- * passed on with the index, but never unpacked.
+ * Helpers for the attestation manifests of an index, such as provenance and SBOM. They are not images: their blobs are
+ * stored and transferred with the index, but never unpacked.
  */
 final class Attestations {
     private static final int INDEX_DEPTH_MAX = 3;

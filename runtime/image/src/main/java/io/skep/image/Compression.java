@@ -8,7 +8,7 @@ import java.util.zip.GZIPInputStream;
 import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
 import org.tukaani.xz.XZInputStream;
 
-/** How a stream of bytes is packed, told from its beginning. */
+/** A compression format, detected from the magic bytes of a stream. */
 public enum Compression {
     NONE,
     GZIP,

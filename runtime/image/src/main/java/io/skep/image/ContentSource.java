@@ -3,13 +3,13 @@ package io.skep.image;
 import io.skep.image.oci.Repository;
 import java.io.IOException;
 
-/** Where the contents of an image come from. */
+/** A source from which the blobs of an image are downloaded. */
 @FunctionalInterface
 interface ContentSource {
     /** Begins to read a content. */
     Repository.Download download(String digest, long offset) throws IOException, InterruptedException;
 
-    /** Hears that what came was something else; returns whether it may come from another place. */
+    /** Reports a digest mismatch. Returns whether a retry would use another source. */
     default boolean wasWrong(String digest) {
         return false;
     }

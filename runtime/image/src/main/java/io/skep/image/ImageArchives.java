@@ -27,6 +27,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -36,15 +37,15 @@ import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 
 /**
- * Images as archives: what {@code docker save} writes and {@code docker load} reads, and images made of files.
+ * Saves, loads and imports image archives ({@code docker save}, {@code docker load}, {@code docker import}).
  *
- * <p>An archive is written in two forms in one, as Docker does since version 25: the OCI image layout, and beside it
- * {@code manifest.json}, which older readers go by. Reading takes either.
+ * <p>Like Docker 25 and later, it writes both formats into one archive: the OCI image layout, and {@code manifest.json}
+ * for older readers. It reads either.
  *
- * <p>Nothing of an archive is written to a path that the archive names. Each of its files goes into the store of
- * contents as it comes, under a lease, named by the digest of what it holds; only then, when the archive has been read
- * to its end, is it looked at what refers to what. What nothing refers to goes with the lease. Small files, which may
- * be the lists, are kept in memory up to {@link #LISTS_BYTES_MAX} in all.
+ * <p>No path in an archive is ever used as a file system path. Each file is streamed into the content store under a
+ * lease and addressed by its digest; references are resolved only after the whole archive has been read. Unreferenced
+ * blobs are collected when the lease ends. Small files that may be metadata are kept in memory, up to
+ * {@link #LISTS_BYTES_MAX} in total.
  */
 final class ImageArchives {
     private static final int SMALL_BYTES_MAX = ImageConfig.BYTES_MAX;
@@ -67,9 +68,9 @@ final class ImageArchives {
     }
 
     /**
-     * An image to be written.
+     * An image selected for saving.
      *
-     * @param names under which it will be found again
+     * @param names the names to record in the archive
      */
     record Chosen(Found found, List<Reference> names, ContentDescriptor target, List<Variant> variants) {}
 
@@ -168,7 +169,7 @@ final class ImageArchives {
     void export(ContentDescriptor target, List<Reference> names, boolean lists, OutputStream out) throws IOException {
         List<Variant> variants = store.variants(target);
         if (variants.isEmpty()) {
-            throw new IOException("the image " + target.digest() + " is not there any more");
+            throw new IOException("image " + target.digest() + " no longer exists");
         }
         ImageLayout layout = new ImageLayout(store.contents(), out);
         layout.content(target);
@@ -182,7 +183,7 @@ final class ImageArchives {
         layout.end(lists);
     }
 
-    /** What was found in an archive. */
+    /** The files and links read from an archive. */
     private static final class Content {
         final Map<String, Contents.Stored> files = new HashMap<>();
         final Map<String, String> links = new HashMap<>();
@@ -208,7 +209,7 @@ final class ImageArchives {
         byte[] list(String path) throws IOException {
             byte[] bytes = small.get(path);
             if (bytes == null) {
-                throw new IOException("the archive has no " + path);
+                throw new IOException(path + " not found in archive");
             }
             return bytes;
         }
@@ -228,11 +229,11 @@ final class ImageArchives {
                     ? loadLayout(content, platforms, lease, progress)
                     : loadLegacy(content, lease, progress);
             if (loaded.isEmpty()) {
-                throw new IOException("the archive holds no image that can be loaded");
+                throw new IOException("archive contains no loadable image");
             }
             return loaded;
         } catch (IOException e) {
-            throw EngineException.invalid("the archive cannot be loaded: " + e.getMessage());
+            throw EngineException.invalid("failed to load archive: " + e.getMessage());
         } finally {
             lease.end(false);
         }
@@ -246,7 +247,7 @@ final class ImageArchives {
         while ((entry = next(tar)) != null) {
             String name = clean(entry.getName());
             if (content.files.size() + content.links.size() > FILES_MAX) {
-                throw new IOException("it has more than " + FILES_MAX + " files");
+                throw new IOException("too many files: the limit is " + FILES_MAX);
             }
             if (entry.isSymbolicLink() || entry.isLink()) {
                 String target = entry.isLink() ? entry.getLinkName() : sibling(name, entry.getLinkName());
@@ -257,13 +258,13 @@ final class ImageArchives {
                 continue;
             }
             if (entry.isSparse()) {
-                throw new IOException("its file " + name + " is sparse");
+                throw new IOException("sparse file " + name + " is not supported");
             }
             boolean list = entry.getSize() <= SMALL_BYTES_MAX && (name.endsWith(".json") || name.equals("oci-layout"));
             if (list && name.indexOf('/') < 0) {
                 listBytes += entry.getSize();
                 if (listBytes > LISTS_BYTES_MAX) {
-                    throw new IOException("its lists are larger than " + LISTS_BYTES_MAX + " bytes");
+                    throw new IOException("metadata files are larger than " + LISTS_BYTES_MAX + " bytes");
                 }
                 byte[] bytes = tar.readNBytes((int) entry.getSize());
                 content.small.put(name, bytes);
@@ -275,11 +276,11 @@ final class ImageArchives {
             }
             Contents.Stored stored = store.contents().write("skep-load-" + UUID.randomUUID(), tar, lease);
             if (stored.size() != entry.getSize()) {
-                throw new IOException("unexpected EOF in its file " + name);
+                throw new IOException("unexpected EOF in file " + name);
             }
             if (name.startsWith(ImageLayout.BLOBS)
                     && !stored.digest().equals(SHA256 + name.substring(ImageLayout.BLOBS.length()))) {
-                throw new IOException("its file " + name + " holds something else: " + stored.digest());
+                throw new IOException("digest mismatch for file " + name + ": got " + stored.digest());
             }
             content.files.put(name, stored);
         }
@@ -290,7 +291,7 @@ final class ImageArchives {
         try {
             return tar.getNextEntry();
         } catch (IllegalArgumentException e) {
-            throw new IOException("it is no tar archive: " + e.getMessage(), e);
+            throw new IOException("invalid tar archive: " + e.getMessage(), e);
         }
     }
 
@@ -323,7 +324,7 @@ final class ImageArchives {
             throws IOException, InterruptedException {
         if (!(ImageDocument.parse(MediaTypes.OCI_INDEX, content.list("index.json"))
                 instanceof ImageDocument.Index index)) {
-            throw new IOException("its index.json is no index");
+            throw new IOException("invalid index.json: expected an image index");
         }
         List<Platform> wanted = platforms.stream().map(ImageStore::platform).toList();
         List<String> loaded = new ArrayList<>();
@@ -337,8 +338,8 @@ final class ImageArchives {
             if (configurations.isEmpty()) {
                 throw new IOException(
                         wanted.isEmpty()
-                                ? "it holds nothing of image " + image.digest()
-                                : "requested platform not found in it: " + String.join(", ", platforms));
+                                ? "content of image " + image.digest() + " not found in archive"
+                                : "requested platform not found in archive: " + String.join(", ", platforms));
             }
             loaded.addAll(name(target, configurations, names(content, image, configurations), progress));
         }
@@ -413,7 +414,7 @@ final class ImageArchives {
     private boolean take(ImageDocument.Manifest manifest, List<Platform> wanted, Lease lease) throws IOException {
         for (ContentDescriptor child : manifest.children()) {
             if (!isThere(child, lease)) {
-                throw new IOException("it does not hold content " + child.digest() + ", which its manifest names");
+                throw new IOException("manifest references missing blob " + child.digest());
             }
         }
         ImageConfig config =
@@ -470,7 +471,7 @@ final class ImageArchives {
         try {
             return Reference.parse(name).orLatest();
         } catch (IllegalArgumentException e) {
-            throw new IOException("it names an image \"" + name + "\": " + e.getMessage(), e);
+            throw new IOException("invalid image name \"" + name + "\": " + e.getMessage(), e);
         }
     }
 
@@ -523,18 +524,20 @@ final class ImageArchives {
 
     private static Contents.Stored required(Content content, String path) throws IOException {
         return content.at(clean(path))
-                .orElseThrow(() -> new IOException("it does not hold " + path + ", which its manifest.json names"));
+                .orElseThrow(() -> new IOException("manifest.json references missing file " + path));
     }
 
     private ContentDescriptor layer(Contents.Stored stored) throws IOException {
-        String packed = switch (Compression.of(store.contents().begin(stored.digest(), Compression.MAGIC_BYTES))) {
+        Compression compression = Compression.of(store.contents().begin(stored.digest(), Compression.MAGIC_BYTES));
+        String suffix = switch (compression) {
             case GZIP -> "+gzip";
             case ZSTD -> "+zstd";
             case NONE -> "";
             case BZIP2, XZ ->
-                throw new IOException("a layer is packed in a way that layers are not: " + stored.digest());
+                throw new IOException("layer " + stored.digest() + ": unsupported compression "
+                        + compression.name().toLowerCase(Locale.ROOT) + "; use gzip, zstd or none");
         };
-        return new ContentDescriptor(MediaTypes.OCI_LAYER + packed, stored.digest(), stored.size());
+        return new ContentDescriptor(MediaTypes.OCI_LAYER + suffix, stored.digest(), stored.size());
     }
 
     private ContentDescriptor write(ImageDocument.Manifest manifest, Map<String, String> annotations, Lease lease)
@@ -593,7 +596,7 @@ final class ImageArchives {
                     name,
                     lease);
         } catch (IOException e) {
-            throw EngineException.invalid("the archive cannot be imported: " + e.getMessage());
+            throw EngineException.invalid("failed to import archive: " + e.getMessage());
         } finally {
             lease.end(false);
         }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Instructions as in a Dockerfile that say what containers of an imported image do. */
+/** Applies the Dockerfile instructions of {@code --change} to the configuration of an imported or committed image. */
 final class ImageChanges {
     private static final String SHELL = "/bin/sh";
 
@@ -92,7 +92,7 @@ final class ImageChanges {
         }
         if (!rest.toUpperCase(Locale.ROOT).startsWith("CMD ")) {
             throw EngineException.invalid(
-                    "HEALTHCHECK is understood as a change when it is NONE or CMD without options, not as: " + rest);
+                    "invalid HEALTHCHECK change \"" + rest + "\": expected NONE, or CMD without options");
         }
         String command = rest.substring("CMD ".length()).strip();
         List<String> test = new ArrayList<>();
@@ -115,7 +115,7 @@ final class ImageChanges {
             return Json.parse(("{\"list\":" + rest + "}").getBytes(StandardCharsets.UTF_8))
                     .texts("list");
         } catch (IOException e) {
-            throw EngineException.invalid("not a list of texts: " + rest);
+            throw EngineException.invalid("invalid argument \"" + rest + "\": expected a JSON array of strings");
         }
     }
 

@@ -20,13 +20,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Makes an image of what a container has become: that of its image, and one more layer with what it changed. */
+/** Creates an image from a container: the layers of its image plus one layer with its changes. */
 final class ImageCommit {
     /**
-     * What is asked for.
+     * The options of a commit.
      *
-     * @param name of the image, if it is to have one
-     * @param changes instructions as in a Dockerfile
+     * @param name the name of the new image, if any
+     * @param changes Dockerfile instructions to apply
      */
     record Wish(Optional<Reference> name, Config config, String author, String comment, List<String> changes) {}
 
@@ -68,7 +68,7 @@ final class ImageCommit {
             return archives.keep(new NewImage(document, layers), wish.name(), lease);
         } catch (IOException e) {
             throw EngineException.internal(
-                    "no image can be made of the container " + container.getName() + ": " + e.getMessage(), e);
+                    "failed to commit container " + container.getName() + ": " + e.getMessage(), e);
         } finally {
             lease.end(false);
         }

@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
-/** Writes images as one archive in the OCI layout. The same images make the same bytes. */
+/** Writes images as a tar archive in the OCI image layout. The output is deterministic. */
 final class ImageLayout {
     static final String BLOBS = "blobs/sha256/";
     static final String NAME_ANNOTATION = "io.containerd.image.name";

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What other nodes may have of the images that are here: only what belongs to the repository they name. */
+/**
+ * Serves the blobs and manifests of local images to other nodes. A request can read only content of the repository that
+ * it names.
+ */
 public final class ImageParts {
     private final ImageStore store;
     private final RecentDocuments recent;
@@ -26,17 +29,17 @@ public final class ImageParts {
         this.registry = registry;
     }
 
-    /** Writes the bytes of a part, from an offset on. */
+    /** Writes a blob, starting at an offset. */
     @FunctionalInterface
     public interface Bytes {
         void writeTo(OutputStream out, long offset) throws IOException;
     }
 
     /**
-     * A part of an image.
+     * A blob or manifest of an image.
      *
-     * @param named when the image got its name here
-     * @param fingerprint of the credentials that a pull needs to get it; empty for none
+     * @param named when the image was tagged on this node
+     * @param fingerprint the fingerprint of the credentials required to pull it; empty for none
      */
     public record Part(ContentDescriptor content, Instant named, String fingerprint, Bytes bytes) {}
 
@@ -73,7 +76,7 @@ public final class ImageParts {
                     .map(each -> stored(name, each.target(), each.updated()));
         }
         if (!Reference.isDigest(digest)) {
-            throw EngineException.invalid("\"" + digest + "\" is no digest");
+            throw EngineException.invalid("invalid digest \"" + digest + "\"");
         }
         Optional<RecentDocuments.Recent> fresh = recent.find(name, digest);
         if (fresh.isPresent()) {

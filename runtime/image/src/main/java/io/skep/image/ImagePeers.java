@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The port to other nodes that may have an image, or parts of it. */
+/** Fetches manifests and blobs from other nodes of the cluster. */
 @FunctionalInterface
 public interface ImagePeers {
     /** Of an engine that is alone. */
@@ -19,7 +19,7 @@ public interface ImagePeers {
      */
     Asking ask(String image);
 
-    /** Questions about one image. */
+    /** The peer requests for one image. */
     @FunctionalInterface
     interface Asking extends AutoCloseable {
         /**
@@ -28,7 +28,7 @@ public interface ImagePeers {
          * @param digest of the part, or empty for what the name of the image stands for
          * @param offset of the first byte that is wanted
          * @param fingerprint of the credentials of the pull; empty for none
-         * @return nothing when nobody can be asked
+         * @return empty if no peer can be queried
          */
         Optional<Answer> read(String digest, long offset, String fingerprint) throws InterruptedException;
 
@@ -36,9 +36,12 @@ public interface ImagePeers {
         default void close() {}
     }
 
-    /** What another node has. Until it is closed, nodes that ask for a part that nobody has wait for this one. */
+    /**
+     * The response to a peer request. If no node has the blob, other nodes that request it wait until this response is
+     * closed.
+     */
     interface Answer extends AutoCloseable {
-        /** Whether nobody has it. */
+        /** Whether no node has the blob. */
         boolean isNowhere();
 
         ContentDescriptor content();

@@ -2,31 +2,31 @@ package io.skep.image;
 
 import io.skep.image.oci.ContentDescriptor;
 
-/** What is told of an image action while it is under way. */
+/** A progress event of an image operation. */
 public sealed interface ImageProgress {
     /**
-     * Where the whole or a part of it stands.
+     * The status of the operation or of one layer.
      *
-     * @param id of a layer in short, or a tag; empty for the whole
+     * @param id a short layer ID or a tag; empty for the whole operation
      */
     record Status(String id, String text) implements ImageProgress {}
 
     /**
-     * How much of a layer is done.
+     * The transfer progress of a layer.
      *
-     * @param total bytes in all, 0 when that is not known
+     * @param total the size in bytes, or 0 if unknown
      */
     record Transfer(String id, String text, long current, long total) implements ImageProgress {}
 
-    /** A line for the user as it is. */
+    /** Text to print verbatim. */
     record Output(String text) implements ImageProgress {}
 
     /** An image was built. */
     record Built(String id) implements ImageProgress {}
 
-    /** Some contents of an index are not here, so one of its images was pushed in its place. */
+    /** A single manifest was pushed instead of its index, because some of the index's content is missing locally. */
     record PushedInsteadOfIndex(ContentDescriptor index, ContentDescriptor manifest) implements ImageProgress {}
 
-    /** A tag was sent to its registry. */
+    /** A tag was pushed. */
     record Pushed(String tag, String digest, long size) implements ImageProgress {}
 }

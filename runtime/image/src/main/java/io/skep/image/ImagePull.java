@@ -32,13 +32,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings an image from its registry, or from other nodes: resolve the name, choose the platform, fetch what is missing,
- * unpack, name.
+ * Pulls an image from its registry or from other nodes: resolves the name, selects the platform, downloads the missing
+ * blobs, unpacks them and tags the image.
  *
- * <p>Layers are fetched side by side and unpacked from the lowest up while others still come. Everything belongs to a
- * lease until the name is written; when the pull fails the lease stays until it expires, so that the next attempt goes
- * on from there — unless the disk is full, when everything goes at once. Two pulls of one name follow each other, the
- * second then finds everything; interrupting the thread ends a pull.
+ * <p>Layers are downloaded in parallel and unpacked from the bottom up while later ones are still arriving. A lease
+ * holds all content until the name is written. After a failure the lease remains until it expires, so that the next
+ * attempt resumes; if the disk is full, it is released at once. Pulls of the same name are serialized, so the second
+ * finds everything in place. Interrupting the thread cancels a pull.
  */
 final class ImagePull {
     private static final Logger LOG = LoggerFactory.getLogger(ImagePull.class);
@@ -65,7 +65,7 @@ final class ImagePull {
         this.transfers = new ImageTransfers(store.contents(), registries.settings());
     }
 
-    /** What is fetched: the documents from the outermost to the manifest of one image. */
+    /** The documents to fetch, from the outermost index down to the manifest of one image. */
     private record Plan(List<Document> documents, ImageDocument.Manifest manifest) {
         Document outermost() {
             return documents.getFirst();
@@ -95,7 +95,7 @@ final class ImagePull {
         }
     }
 
-    /** Finds an image of which parts can be fetched then; whoever asks closes it. */
+    /** Resolves an image whose layers can then be fetched. The caller must close it. */
     RemoteImage open(Reference name, String asked, Credentials credentials, boolean insecure)
             throws IOException, InterruptedException {
         SharedImage image = share(name, credentials, insecure, peers.ask(asked));
@@ -194,7 +194,7 @@ final class ImagePull {
                 }
                 case ImageDocument.Index index -> {
                     if (documents.size() > INDEX_DEPTH_MAX) {
-                        throw new IOException("the index of " + name.familiar() + " has indexes in indexes in indexes");
+                        throw new IOException("image index of " + name.familiar() + " is nested too deeply");
                     }
                     ContentDescriptor chosen = choose(index, wanted, any)
                             .orElseThrow(() -> EngineException.notFound(
@@ -232,7 +232,7 @@ final class ImagePull {
         List<ContentDescriptor> layers = plan.manifest().layers();
         ContentDescriptor configuration = plan.manifest().config();
         if (configuration.size() > ImageConfig.BYTES_MAX) {
-            throw new IOException("the configuration of the image is larger than " + ImageConfig.BYTES_MAX + " bytes");
+            throw new IOException("image configuration is larger than " + ImageConfig.BYTES_MAX + " bytes");
         }
         for (ContentDescriptor layer : layers) {
             progress.accept(new ImageProgress.Status(shortId(layer), "Pulling fs layer"));
@@ -302,7 +302,7 @@ final class ImagePull {
             repository.recordAccess(entry.digest());
         } catch (IOException e) {
             LOG.info(
-                    "failed to fetch attestation {} of {}: {}",
+                    "image: failed to fetch attestation {} of {}: {}",
                     entry.digest(),
                     repository.name().familiar(),
                     e.getMessage());
@@ -311,8 +311,8 @@ final class ImagePull {
 
     static void requireSameLayers(List<ContentDescriptor> layers, ImageConfig config) throws IOException {
         if (config.diffIds().size() != layers.size()) {
-            throw new IOException("the image has " + layers.size() + " layers, but its configuration names "
-                    + config.diffIds().size());
+            throw new IOException("invalid image: the manifest lists " + layers.size()
+                    + " layers, but the configuration lists " + config.diffIds().size());
         }
     }
 
@@ -336,7 +336,7 @@ final class ImagePull {
         return fetched;
     }
 
-    /** Tells how far a transfer is, but not of every byte. */
+    /** Returns a callback that reports transfer progress at a limited rate. */
     static LongConsumer now(String id, String text, long total, Consumer<ImageProgress> progress) {
         return new LongConsumer() {
             private long toldNanos = System.nanoTime() - PROGRESS_PAUSE.toNanos();
@@ -382,7 +382,7 @@ final class ImagePull {
                 own.initCause(interrupted);
                 throw own;
             }
-            case null, default -> new IOException("the layer could not be fetched", cause);
+            case null, default -> new IOException("failed to transfer layer", cause);
         };
     }
 

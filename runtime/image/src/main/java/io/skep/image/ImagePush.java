@@ -30,10 +30,10 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Sends an image to a registry: what the registry has not yet, from the layers up to the name.
+ * Pushes an image: first the blobs that the registry lacks, then the manifests, then the tag.
  *
- * <p>An index is sent as a whole when all its images and attestations are here, as it was when it was loaded or pulled
- * for every platform; else only the image for one platform can be sent.
+ * <p>An index is pushed whole if all its images and attestations are present, as after loading or pulling every
+ * platform. Otherwise only the image for one platform can be pushed.
  */
 final class ImagePush {
     private static final int INDEX_DEPTH_MAX = 3;
@@ -48,9 +48,9 @@ final class ImagePush {
     }
 
     /**
-     * What is sent under a name.
+     * The content to push for one name.
      *
-     * @param manifests those below the target, each after what it refers to
+     * @param manifests the manifests below the target, each after those that it references
      */
     private record Cargo(
             ContentDescriptor target,
@@ -93,8 +93,7 @@ final class ImagePush {
     /** Sends a manifest or an index that needs no name here. */
     void publish(Reference name, ContentDescriptor target, Credentials credentials, boolean insecure)
             throws IOException, InterruptedException {
-        Cargo cargo =
-                cargo(target).orElseThrow(() -> new IOException("the image " + target.digest() + " is incomplete"));
+        Cargo cargo = cargo(target).orElseThrow(() -> new IOException("image " + target.digest() + " is incomplete"));
         send(registries.forPush(name, credentials, insecure), name.version(), cargo, progress -> {});
     }
 

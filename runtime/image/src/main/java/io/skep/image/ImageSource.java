@@ -2,15 +2,15 @@ package io.skep.image;
 
 import io.skep.engine.record.Config;
 
-/** The port through which containers find the image they are made from. */
+/** Resolves the image that a container is created from. */
 public interface ImageSource {
     /**
-     * An image that is there, unpacked.
+     * A local, unpacked image.
      *
-     * @param id digest of its configuration
-     * @param manifestDigest digest of its manifest
-     * @param config what it says of its containers
-     * @param chainId name of its topmost snapshot; empty for an image without layers
+     * @param id the digest of its configuration
+     * @param manifestDigest the digest of its manifest
+     * @param config the default container configuration
+     * @param chainId the name of its top snapshot; empty for an image without layers
      * @param platform such as linux/arm64
      */
     record Image(String id, String manifestDigest, Config config, String chainId, String platform) {}
@@ -20,7 +20,7 @@ public interface ImageSource {
      *
      * @param reference a name, a digest, an id or the beginning of one
      * @param platform the one wanted, or empty for that of this host
-     * @throws EngineException NOT_FOUND with Docker's words when it is not there
+     * @throws EngineException NOT_FOUND, with Docker's error message, if it does not exist
      */
     Image require(String reference, String platform);
 }

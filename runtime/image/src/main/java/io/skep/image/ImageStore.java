@@ -39,24 +39,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The images of this engine: names that stand for contents, and contents that refer to others.
+ * Stores image names and content in containerd.
  *
- * <p>A record in containerd's image service says what a name stands for: a manifest or an index. It is the root from
- * which containerd's collector walks along labels: index → manifests → configuration and layers, configuration →
- * topmost snapshot. What cannot be reached so, nor from a container or a lease, is deleted by containerd. So nothing
- * here counts references, and the order of writing is what makes a crash harmless: layers first, then the
- * configuration, then the manifest, then the index, all under a lease, and the name at last. <b>A manifest that is
- * there therefore has all its parts.</b>
+ * <p>A record in containerd's image service maps a name to a manifest or an index. It is a root for containerd's
+ * garbage collector, which follows labels: index → manifests → configuration and layers, configuration → top snapshot.
+ * containerd deletes whatever is not reachable from a name, a container or a lease. This class therefore counts no
+ * references, and the write order makes a crash harmless: layers, configuration, manifest and index are written in that
+ * order under a lease, and the name last. <b>A stored manifest therefore always has all its blobs.</b>
  *
- * <p>There are three kinds of names: with a tag; with a digest, which says that a registry knows the image by that
- * digest; and {@link #DANGLING} with a digest, for an image that lost its name to another or to a user while it is
- * kept.
+ * <p>There are three kinds of name: a tag; a digest, by which a registry knows the image; and {@link #DANGLING} plus a
+ * digest, for an image that is kept after its name was moved to another image or removed.
  *
- * <p>An image's id is the digest of its configuration. An index has one for each platform; the name of an index means
- * the one that suits this host best.
+ * <p>An image ID is the digest of the image configuration. An index has one ID per platform, and its name resolves to
+ * the image that best matches this host.
  *
- * <p>Threads: any. Names change under {@link #changes}, so that none who gives an image its last name away overlooks
- * another.
+ * <p>Thread-safe. Names change under {@link #changes}, so that concurrent changes cannot miss that an image has lost
+ * its last name.
  */
 public final class ImageStore implements ImageSource {
     static final String DANGLING = "skep.dangling/image@";
@@ -82,7 +80,7 @@ public final class ImageStore implements ImageSource {
     private final Map<String, ImageConfig> configs = cache();
     private final Map<String, Long> usageBytes = cache();
 
-    /** What a name stands for. */
+    /** A name and the manifest or index that it points to. */
     record Named(String name, ContentDescriptor target, Instant updated) {
         boolean isDangling() {
             return name.startsWith(DANGLING);
@@ -94,7 +92,7 @@ public final class ImageStore implements ImageSource {
         }
     }
 
-    /** One image for one platform, which is there as a whole. */
+    /** A completely stored image for one platform. */
     record Variant(ContentDescriptor manifest, ImageDocument.Manifest document, ImageConfig config) {
         String id() {
             return document.config().digest();
@@ -106,11 +104,11 @@ public final class ImageStore implements ImageSource {
     }
 
     /**
-     * An image that was asked for.
+     * The result of an image lookup.
      *
-     * @param names all that stand for it, dangling ones too
-     * @param variants all platforms that are there, the one that suits this host best first
-     * @param variant the one that is meant
+     * @param names all names of the image, including dangling ones
+     * @param variants all stored platforms, the best match for this host first
+     * @param variant the selected platform
      */
     record Found(ContentDescriptor target, List<Named> names, List<Variant> variants, Variant variant) {
         String id() {
@@ -204,7 +202,7 @@ public final class ImageStore implements ImageSource {
         }
     }
 
-    /** Returns whether a name stands for this already, and dates it anew if so. */
+    /** Returns whether the name already points to the target, and updates its timestamp if so. */
     boolean renew(String name, ContentDescriptor target) {
         changes.lock();
         try {
@@ -338,7 +336,7 @@ public final class ImageStore implements ImageSource {
             documents.put(content.digest(), read);
             return Optional.of(read);
         } catch (IOException e) {
-            LOG.warn("the manifest {} cannot be read: {}", content.digest(), e.getMessage());
+            LOG.warn("image: failed to read manifest {}: {}", content.digest(), e.getMessage());
             return Optional.empty();
         }
     }
@@ -354,7 +352,7 @@ public final class ImageStore implements ImageSource {
                     new Repository.Document(ContentDescriptor.of(head.mediaType(), bytes), ByteString.copyFrom(bytes)));
         } catch (IOException e) {
             // Collected at this moment, or a large blob that is no manifest.
-            LOG.debug("the stored manifest {} is not used: {}", head.digest(), e.getMessage());
+            LOG.debug("image: ignoring stored manifest {}: {}", head.digest(), e.getMessage());
             return Optional.empty();
         }
     }
@@ -369,7 +367,7 @@ public final class ImageStore implements ImageSource {
             configs.put(content.digest(), read);
             return Optional.of(read);
         } catch (IOException e) {
-            LOG.warn("the configuration {} of an image cannot be read: {}", content.digest(), e.getMessage());
+            LOG.warn("image: failed to read configuration {}: {}", content.digest(), e.getMessage());
             return Optional.empty();
         }
     }
@@ -409,7 +407,7 @@ public final class ImageStore implements ImageSource {
      * Finds an image.
      *
      * @param reference a name, a digest, an id or the beginning of one
-     * @throws EngineException NOT_FOUND with Docker's words when it is not there
+     * @throws EngineException NOT_FOUND, with Docker's error message, if it does not exist
      */
     Found find(String reference) {
         return search(reference).orElseThrow(() -> EngineException.notFound("No such image: " + shown(reference)));
@@ -443,7 +441,7 @@ public final class ImageStore implements ImageSource {
                 : parse(reference).map(each -> each.orLatest().familiar()).orElse(reference);
     }
 
-    /** Returns an image that is here by this name, with this name alone: for whoever only wants to use it. */
+    /** Looks up an image by name without collecting its other names, which is enough for using it. */
     Optional<Found> named(String reference) {
         return Reference.isDigest(reference)
                 ? Optional.empty()
@@ -517,7 +515,8 @@ public final class ImageStore implements ImageSource {
                 continue;
             }
             if (result.isPresent()) {
-                throw EngineException.notFound("multiple images begin with " + beginning + ": give more of the id");
+                throw EngineException.notFound(
+                        "multiple images match ID prefix " + beginning + ": use a longer prefix");
             }
             result = Optional.of(found(named.target(), variants, variant, all));
         }
@@ -543,7 +542,7 @@ public final class ImageStore implements ImageSource {
     private static Found merged(Found one, Found other) {
         List<Named> names = new ArrayList<>(one.names());
         names.addAll(other.names());
-        // An index tells more than one of its manifests.
+        // An index carries more information than one of its manifests.
         Found wider = other.variants().size() > one.variants().size() ? other : one;
         return new Found(wider.target(), names, wider.variants(), wider.variant());
     }
@@ -579,8 +578,7 @@ public final class ImageStore implements ImageSource {
         try {
             unpack(variant);
         } catch (IOException e) {
-            throw EngineException.internal(
-                    "the image " + shown(reference) + " cannot be unpacked: " + e.getMessage(), e);
+            throw EngineException.internal("failed to unpack image " + shown(reference) + ": " + e.getMessage(), e);
         }
         return new Image(
                 variant.id(),
@@ -655,7 +653,7 @@ public final class ImageStore implements ImageSource {
         }
     }
 
-    /** Returns how much room the layers of an image take, each for itself, in bytes. */
+    /** Returns the disk usage of each layer of an image, in bytes. */
     List<Long> layerBytes(Variant variant) {
         List<String> diffIds = variant.config().diffIds();
         List<Long> sizes = new ArrayList<>();

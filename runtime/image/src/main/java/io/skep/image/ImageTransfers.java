@@ -18,12 +18,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches contents from registries into the store of containerd.
+ * Downloads blobs into containerd's content store.
  *
- * <p>Each content is fetched once, however many images want it at the same time. What arrived before a transfer broke
- * off stays with containerd under the name of the content, and the next attempt asks the registry for the rest only,
- * also when it is made by another engine after a crash. Should the whole then have another digest, it is fetched once
- * more from the beginning, as the part may have been the wrong one.
+ * <p>Each blob is downloaded once, however many pulls need it concurrently. containerd keeps a partial download under
+ * the blob's name, and the next attempt requests only the remainder, even after a daemon crash. If a resumed download
+ * has the wrong digest, it is restarted once from the beginning, because the partial data may have been corrupt.
  */
 final class ImageTransfers {
     private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
@@ -37,7 +36,7 @@ final class ImageTransfers {
         this.settings = settings;
     }
 
-    /** Bytes from a registry; knows whether it was the registry that failed. */
+    /** A download stream that reports progress and records whether the source failed. */
     private static final class Incoming extends InputStream {
         private final InputStream in;
         private final long size;
@@ -70,8 +69,8 @@ final class ImageTransfers {
                     throw new EOFException("unexpected EOF");
                 }
             } catch (IOException e) {
-                failure =
-                        new IOException("unexpected end after " + at + " of " + size + " bytes: " + e.getMessage(), e);
+                failure = new IOException(
+                        "download interrupted after " + at + " of " + size + " bytes: " + e.getMessage(), e);
                 throw failure;
             }
             at += count;
@@ -83,7 +82,7 @@ final class ImageTransfers {
     /**
      * Fetches a content that is not there.
      *
-     * @param progress hears how many bytes there are
+     * @param progress receives the number of bytes downloaded so far
      * @param labels of a content that refers to others
      * @return whether it was fetched, not found
      */

@@ -2,9 +2,9 @@ package io.skep.image;
 
 import java.util.List;
 
-/** The port through which images know who needs them. */
+/** Lists the containers that use images. */
 public interface ImageUsers {
-    /** A container that was made from an image. */
+    /** A container created from an image. */
     record User(String containerId, String imageId, boolean running) {}
 
     List<User> users();

@@ -58,9 +58,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The images of this engine, as users see them.
+ * The image operations of the Docker Engine API.
  *
- * <p>Threads: any; all of it may block. What is told of progress may come on several threads at once.
+ * <p>Thread-safe. Every method may block. Progress callbacks may be called from several threads concurrently.
  */
 public final class Images {
     private static final int SHORT_ID_LENGTH = 12;
@@ -77,10 +77,10 @@ public final class Images {
     private final Consumer<EngineEvent> events;
 
     /**
-     * Makes the door to a store of images.
+     * Creates the image operations on top of a store.
      *
      * @param peers other nodes that may have an image
-     * @param events hears what happens; must return at once
+     * @param events receives image events; must not block
      */
     public Images(
             ImageStore store,
@@ -103,15 +103,15 @@ public final class Images {
     }
 
     /**
-     * Which images are listed; an empty list asks for nothing.
+     * Filters for listing and pruning images. An empty list does not filter.
      *
-     * @param before names of images that must be newer
-     * @param since names of images that must be older
-     * @param dangling what having no name must be, if it matters
-     * @param labels {@code key} or {@code key=value}, all of which must be there
-     * @param withoutLabels of which none may be there
-     * @param references patterns, one of which a name must match
-     * @param until the image must be older than each
+     * @param before names of images that must be newer than the match
+     * @param since names of images that must be older than the match
+     * @param dangling whether the image must or must not be dangling, if set
+     * @param labels {@code key} or {@code key=value}; all must be present
+     * @param withoutLabels labels that must all be absent
+     * @param references patterns, at least one of which must match a name
+     * @param until the image must be older than each of these
      */
     public record Filter(
             List<String> before,
@@ -241,7 +241,7 @@ public final class Images {
     }
 
     /**
-     * Finds an image in its registry, of which parts can be fetched then; whoever asks closes it.
+     * Resolves an image in its registry, so that its layers can be fetched. The caller must close it.
      *
      * @param registryAuth what the client sent as X-Registry-Auth, or empty
      * @param insecure whether the registry is treated as if it were in {@code insecure-registries}
@@ -304,7 +304,7 @@ public final class Images {
         }
     }
 
-    /** What a registry says of an image, without fetching it. */
+    /** The descriptor and platforms of an image in a registry, obtained without pulling it. */
     public record Distribution(ImageDescriptor descriptor, List<ImagePlatform> platforms) {}
 
     /**
@@ -365,12 +365,12 @@ public final class Images {
     }
 
     /**
-     * What an image that is here is made of.
+     * The configuration and layers of a local image.
      *
-     * @param name as it is shown in full
-     * @param document its configuration
-     * @param layers from the lowest up
-     * @param diffIds their digests without compression
+     * @param name the full display name
+     * @param document the image configuration
+     * @param layers from the bottom up
+     * @param diffIds the digests of the uncompressed layers
      */
     public record Parts(
             String id,
@@ -400,7 +400,7 @@ public final class Images {
                     variant.document().layers(),
                     variant.config().diffIds());
         } catch (IOException e) {
-            throw EngineException.internal("the image " + name + " cannot be read: " + e.getMessage(), e);
+            throw EngineException.internal("failed to read image " + name + ": " + e.getMessage(), e);
         }
     }
 
@@ -427,7 +427,7 @@ public final class Images {
             references.forEach(each -> tell("tag", found, each.familiar()));
             return id;
         } catch (IOException e) {
-            throw EngineException.internal("the image cannot be kept: " + e.getMessage(), e);
+            throw EngineException.internal("failed to store image: " + e.getMessage(), e);
         }
     }
 
@@ -552,7 +552,7 @@ public final class Images {
         return store.all().size();
     }
 
-    /** Returns how much room all layers take that are there, each counted once, in bytes. */
+    /** Returns the disk usage of all layers in bytes, counting shared layers once. */
     public long layerBytes() {
         Map<String, Long> bytes = new HashMap<>();
         for (Found found : store.all()) {

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An image for one platform that is to be made of layers in the content store.
+ * A single-platform image to create from layers in the content store.
  *
- * @param configuration as a tree
- * @param annotations of its manifest
+ * @param configuration the image configuration as a JSON tree
+ * @param annotations the manifest annotations
  */
 public record NewImage(Map<String, ?> configuration, List<ContentDescriptor> layers, Map<String, String> annotations) {
     public NewImage(Map<String, ?> configuration, List<ContentDescriptor> layers) {

@@ -5,8 +5,8 @@ import io.skep.image.oci.Reference;
 import java.util.Map;
 
 /**
- * The label on contents that were fetched with credentials from a repository that requires them. Other nodes get such a
- * content only for a pull with the same credentials.
+ * Labels blobs that were pulled with credentials from a private repository. Other nodes receive such a blob only for a
+ * pull with the same credentials.
  */
 final class PrivateContent {
     private static final String LABEL = "io.skep.private/";

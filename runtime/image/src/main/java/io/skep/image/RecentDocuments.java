@@ -7,13 +7,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The last {@value #COUNT_MAX} manifests and indexes that came for images. They are stored when all their parts are
- * there, but other nodes can have them at once.
+ * Caches the last {@value #COUNT_MAX} fetched manifests and indexes. They enter the content store only after all their
+ * blobs, and this cache lets other nodes read them earlier.
  */
 final class RecentDocuments {
     private static final int COUNT_MAX = 32;
 
-    /** @param fingerprint of the credentials that it needs; empty for none */
+    /**
+     * A cached manifest or index.
+     *
+     * @param fingerprint the fingerprint of the credentials required to read it; empty for none
+     */
     record Recent(Document document, String fingerprint) {}
 
     private final Map<String, Recent> documents = new LinkedHashMap<>() {

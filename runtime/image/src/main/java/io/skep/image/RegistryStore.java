@@ -30,12 +30,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node keeps for the cluster's registry, beside the images of its own engine and in the same store, so that
- * what both have is there once.
+ * Stores this node's replica of the cluster registry. It shares the content store with the engine's images, so common
+ * blobs are stored once.
  *
- * <p>A manifest with all that it is made of belongs to a lease that lasts until the manifest is dropped. What was sent
- * and no manifest names yet belongs to one that ends by itself within a day. A label of each content says which
- * repositories it was sent to: nobody gets at what is in others by knowing its digest.
+ * <p>A manifest and its blobs are held by a lease that lasts until the manifest is deleted. Uploaded blobs that no
+ * manifest references yet are held by a lease that expires within a day. Labels record the repositories that each blob
+ * was pushed to, so knowing a digest gives no access to another repository's content.
  */
 public final class RegistryStore {
     /** Stands for the cluster's registry where nodes ask each other for parts of images. */
@@ -62,23 +62,23 @@ public final class RegistryStore {
     private Instant uploadsSince = Instant.EPOCH;
 
     private volatile Peers peers = digest -> {
-        throw new IOException("this node is no manager");
+        throw new IOException("this node is not a manager");
     };
 
-    /** Other nodes that keep what is in the registry. */
+    /** The other nodes that replicate the registry. */
     @FunctionalInterface
     public interface Peers {
         /** Begins to read a content of a repository, from an offset on. */
         InputStream open(Part part) throws IOException, InterruptedException;
     }
 
-    /** A content of a repository, from an offset on. */
+    /** A request for a blob of a repository, starting at an offset. */
     public record Part(String repository, String digest, long offset) {}
 
     /**
-     * What was stored.
+     * A stored manifest.
      *
-     * @param totalBytes of all that the manifest is made of, and of itself
+     * @param totalBytes the size of the manifest and everything that it references
      */
     public record Stored(ContentDescriptor content, RegistryDocument document, long totalBytes) {}
 
@@ -143,7 +143,7 @@ public final class RegistryStore {
         return all().keySet().stream().anyMatch(key -> key.startsWith(repository + "@"));
     }
 
-    /** An upload to a repository. Its id means nothing in any other. */
+    /** A blob upload. Its ID is valid only within its repository. */
     public record Upload(String repository, String id) {
         private String reference() {
             return UPLOAD + id + "-" + repository;
@@ -252,7 +252,7 @@ public final class RegistryStore {
         try (InputStream in = open(repository, digest, 0)) {
             byte[] bytes = in.readNBytes(ImageDocument.BYTES_MAX + 1);
             if (!Digests.of(bytes).equals(digest)) {
-                throw new IOException("another node sent something else than " + digest);
+                throw new IOException("digest mismatch in manifest " + digest + " received from another node");
             }
             return bytes;
         }
@@ -287,8 +287,8 @@ public final class RegistryStore {
             for (ContentDescriptor part : parts) {
                 lease.keep(part.digest());
                 if (size(repository, part.digest()).isEmpty()) {
-                    throw EngineException.notFound("the manifest names " + part.digest()
-                            + ", which was not sent to the repository " + repository);
+                    throw EngineException.notFound("manifest references " + part.digest()
+                            + ", which has not been pushed to repository " + repository);
                 }
             }
             Map<String, String> labels = new HashMap<>();

@@ -9,7 +9,7 @@ import io.skep.image.oci.Repository.Download;
 import java.io.IOException;
 import java.util.List;
 
-/** An image in a registry or with other nodes, of which only what is needed is fetched. */
+/** An image in a registry or on other nodes whose layers are fetched on demand. */
 public final class RemoteImage implements AutoCloseable {
     private final ImageStore store;
     private final ImageTransfers transfers;

@@ -29,12 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An image that other nodes and a registry have: what is named by its digest comes from a node if one has it, else from
- * the registry. What a tag stands for is the registry's word, and that of the nodes only where it has none. A registry
- * that lets only some have an image is heeded; Docker Hub alone says the same of what it does not know.
+ * Fetches one image from other nodes and its registry. Content addressed by digest comes from a node if one has it, and
+ * otherwise from the registry. The registry resolves tags, and nodes are consulted only if it cannot. If the registry
+ * denies access there is no fallback, except for Docker Hub, which also denies access to unknown repositories.
  *
- * <p>The registry is asked with HEAD first, and a manifest that is stored here or on another node is not fetched again:
- * Docker Hub counts every GET of one.
+ * <p>Manifests are resolved with HEAD first, and one that is stored on this or another node is not fetched again,
+ * because Docker Hub counts every manifest GET against its pull limit.
  */
 final class SharedImage implements ContentSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SharedImage.class);
@@ -143,7 +143,7 @@ final class SharedImage implements ContentSource, AutoCloseable {
                 try {
                     return read(found, head.digest());
                 } catch (IOException e) {
-                    LOG.info("the manifest {} did not come from another node: {}", head.digest(), e.getMessage());
+                    LOG.info("image: failed to fetch manifest {} from another node: {}", head.digest(), e.getMessage());
                 }
             }
             // Before others have their turn.
@@ -227,7 +227,10 @@ final class SharedImage implements ContentSource, AutoCloseable {
         if (answer.isPresent()) {
             try (Answer found = answer.get()) {
                 if (!found.isNowhere() && (!digest.isEmpty() || isNewerThanHere(found))) {
-                    LOG.info("{} comes from another node: {}", name.familiar(), failure.getMessage());
+                    LOG.info(
+                            "image: pulling {} from another node after a registry error: {}",
+                            name.familiar(),
+                            failure.getMessage());
                     return read(found, digest.isEmpty() ? found.content().digest() : digest);
                 }
             }
@@ -245,7 +248,7 @@ final class SharedImage implements ContentSource, AutoCloseable {
     private Document read(Answer found, String digest) throws IOException {
         byte[] bytes = found.in().readNBytes(ImageDocument.BYTES_MAX + 1);
         if (bytes.length > ImageDocument.BYTES_MAX || !Digests.of(bytes).equals(digest)) {
-            throw new IOException("another node sent something else than " + digest);
+            throw new IOException("digest mismatch in manifest " + digest + " received from another node");
         }
         if (found.isPrivate() && isPrivate.isEmpty()) {
             isPrivate = Optional.of(true);

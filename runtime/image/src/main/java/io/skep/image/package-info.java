@@ -1,4 +1,4 @@
-/** The images of this node: names, contents and what keeps them; pull, push, archives. */
+/** The local image store and its operations: pull, push, archives, and sharing with other nodes. */
 @NullMarked
 package io.skep.image;
 

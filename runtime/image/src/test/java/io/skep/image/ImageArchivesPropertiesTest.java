@@ -24,7 +24,7 @@ import net.jqwik.api.lifecycle.AfterContainer;
 import net.jqwik.api.lifecycle.BeforeContainer;
 import org.jspecify.annotations.Nullable;
 
-/** Archives of images that are damaged, against a real containerd. */
+/** Loads corrupt image archives into a real containerd. */
 @Tag("parser")
 final class ImageArchivesPropertiesTest {
     private static @Nullable ContainerdFixture fixture;

@@ -55,7 +55,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** Images against a real containerd and a real registry. */
+/** Tests image operations against a real containerd and a real registry. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 final class ImagesTest {
@@ -624,7 +624,7 @@ final class ImagesTest {
             exchange.getResponseBody().flush();
             return true;
         };
-        assertThatThrownBy(() -> pull(name)).hasMessageContaining("unexpected end after ");
+        assertThatThrownBy(() -> pull(name)).hasMessageContaining("download interrupted after ");
         assertThatThrownBy(() -> pull(registry.address + "/nothing:1"))
                 .hasMessageStartingWith("manifest for " + registry.address + "/nothing:1 not found: manifest unknown");
         assertThatThrownBy(() -> pull("localhost:1/nothing:1")).hasMessageContaining("Connection refused");
@@ -741,11 +741,11 @@ final class ImagesTest {
         byte[] layout = TestImages.layout("docker.io/library/bad:1", Map.of("amd64", image));
         byte[] wrong = layout.clone();
         wrong[1600] ^= 1;
-        assertThatThrownBy(() -> load(wrong)).hasMessageContaining("holds something else");
+        assertThatThrownBy(() -> load(wrong)).hasMessageContaining("digest mismatch for file");
         assertThatThrownBy(() -> load(new Tar()
                         .file("manifest.json", "[{\"Config\":\"../../etc/passwd\"}]")
                         .bytes()))
-                .hasMessageContaining("it does not hold ../../etc/passwd");
+                .hasMessageContaining("references missing file ../../etc/passwd");
         assertThatThrownBy(() -> load(new byte[0])).isInstanceOf(EngineException.class);
         assertThat(names()).isEmpty();
     }

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** Other nodes that have what was taken from an engine before; under the empty digest what a name stands for. */
+/** Fake peers that serve blobs copied from an engine. The empty digest maps to the target of the image name. */
 final class OtherNodes implements ImagePeers {
     final Map<String, Part> parts = new ConcurrentHashMap<>();
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What was acknowledged survives a power cut, and what an earlier one damaged is repaired. */
+/** Tests that acknowledged writes survive a power failure, and that layers corrupted by an earlier one are repaired. */
 @Timeout(120)
 final class PowerCutTest {
     private static final String FIRST = "the first layer";

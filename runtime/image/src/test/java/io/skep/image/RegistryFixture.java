@@ -22,10 +22,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /**
- * A real registry (Debian's docker-registry) in a folder of its own, and a way to it that can be made to fail.
+ * A real registry (Debian's docker-registry) in a temporary directory, with a fault-injecting proxy.
  *
- * <p>{@link #address} is the registry itself, {@link #faulty} the same behind a proxy that does to it what
- * {@link #fault} says.
+ * <p>{@link #address} is the registry itself. {@link #faulty} is the proxy, which applies {@link #fault}.
  */
 final class RegistryFixture implements AutoCloseable {
     private static final long START_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -34,7 +33,7 @@ final class RegistryFixture implements AutoCloseable {
 
     private static final int TLS_HANDSHAKE = 0x16;
 
-    /** What becomes of the answer to a GET; by default it is passed on. */
+    /** Intercepts the response to a GET. By default it is forwarded unchanged. */
     @FunctionalInterface
     interface Fault {
         /** Returns whether it answered by itself. */

@@ -17,11 +17,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.zip.GZIPOutputStream;
 
-/** Writes archives of images, as other tools would. */
+/** Creates image archives in the formats that other tools write. */
 final class TestImages {
     private TestImages() {}
 
-    /** An image in parts. */
+    /** The configuration and layers of a test image. */
     static final class Parts {
         private final byte[] configuration;
         private final List<byte[]> layers;

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Applies the rules that need nothing but the text of a Dockerfile. */
+/** Applies the lint rules that need only the text of a Dockerfile. */
 public final class Check {
     private static final Pattern SECRET = Pattern.compile(
             "(?:.*_)?(?:apikey|auth|credentials?|key|password|pword|passwd|secret|token)(?:_.*)?",
@@ -106,7 +106,7 @@ public final class Check {
         }
     }
 
-    /** What was said in a stage so far. */
+    /** The instructions seen so far in a stage. */
     private static final class Said {
         final Map<String, Lines> once = new HashMap<>();
         boolean folder;

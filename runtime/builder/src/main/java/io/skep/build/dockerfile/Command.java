@@ -3,12 +3,12 @@ package io.skep.build.dockerfile;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What an instruction in a stage asks for; variables in it are not replaced yet. */
+/** A parsed instruction of a stage. Variables are not expanded yet. */
 public sealed interface Command {
     /**
-     * A name with what it is given.
+     * A name and its value.
      *
-     * @param value null when nothing is said, which only ARG allows
+     * @param value null if omitted, which only ARG allows
      */
     record Pair(String name, @Nullable String value) {
         /** Returns the value, the empty one when nothing is said. */
@@ -18,9 +18,9 @@ public sealed interface Command {
     }
 
     /**
-     * A program to run.
+     * A command line in shell form or exec form.
      *
-     * @param shell whether the only word is a line for the shell
+     * @param shell whether it is in shell form, with the whole line as the only word
      */
     record Program(boolean shell, List<String> words) {}
 
@@ -31,21 +31,21 @@ public sealed interface Command {
     record Label(List<Pair> pairs) implements Command {}
 
     /**
-     * Runs a program and keeps what it changes.
+     * A RUN instruction.
      *
-     * @param mounts as written
+     * @param mounts the unparsed values of {@code --mount}
      * @param network default, none or host
      */
     record Run(Program program, List<Heredoc> heredocs, List<String> mounts, String network) implements Command {}
 
     /**
-     * Copies files.
+     * A COPY or ADD instruction.
      *
-     * @param add whether it is ADD, which fetches and unpacks
-     * @param heredocs files that stand in the Dockerfile
-     * @param from a stage or an image, or empty for the context
-     * @param keepsGit whether a repository that is fetched is kept beside its files
-     * @param unpack whether archives are unpacked; null when nothing is said
+     * @param add whether it is ADD, which also downloads and extracts
+     * @param heredocs inline files
+     * @param from a stage or an image; empty for the context
+     * @param keepsGit whether the .git directory of a fetched repository is kept
+     * @param unpack whether archives are extracted; null if unspecified
      */
     record Copy(
             boolean add,
@@ -79,9 +79,9 @@ public sealed interface Command {
     record StopSignal(String signal) implements Command {}
 
     /**
-     * How health is checked.
+     * A HEALTHCHECK instruction.
      *
-     * @param test NONE alone, or CMD or CMD-SHELL and what follows
+     * @param test NONE, or CMD or CMD-SHELL followed by the command
      */
     record Healthcheck(
             List<String> test,

@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads the commands of stages, with BuildKit's words for what is wrong with them. */
+/** Parses an instruction into a {@link Command}. Error messages match BuildKit's. */
 final class CommandParser {
     static final List<String> KEYWORDS = List.of(
             "ADD",
@@ -47,7 +47,7 @@ final class CommandParser {
         return DockerfileException.at(instruction, text);
     }
 
-    /** What is wrong with the form alone is told without the number of the line. */
+    /** Syntax errors are reported without a line number in the message. */
     private DockerfileException unplaced(String text) {
         return new DockerfileException(text, instruction.lines());
     }

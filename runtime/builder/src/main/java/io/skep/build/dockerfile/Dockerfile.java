@@ -8,11 +8,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A Dockerfile that was understood.
+ * A parsed Dockerfile.
  *
- * @param directives what its first comments say, such as {@code syntax}, by names in lower case
- * @param escape the letter that takes the next one's meaning away
- * @param globals what ARG says before the first stage
+ * @param directives parser directives such as {@code syntax}, by lower-case name
+ * @param escape the escape character
+ * @param globals the ARG instructions before the first stage
  */
 public record Dockerfile(
         String text, Map<String, String> directives, char escape, List<Command.Arg> globals, List<Stage> stages) {
@@ -80,7 +80,7 @@ public record Dockerfile(
 
     private static Stage stage(Instruction from, int index, List<Stage.Entry> entries) {
         if (index == STAGES_MAX) {
-            throw DockerfileException.at(from, "more than " + STAGES_MAX + " stages");
+            throw DockerfileException.at(from, "too many build stages: the limit is " + STAGES_MAX);
         }
         Flags flags = new Flags(from, java.util.Set.of("platform"), java.util.Set.of(), java.util.Set.of());
         List<String> words = Words.plain(from.rest());

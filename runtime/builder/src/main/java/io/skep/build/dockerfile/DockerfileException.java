@@ -1,6 +1,6 @@
 package io.skep.build.dockerfile;
 
-/** Says what is wrong with a Dockerfile, in BuildKit's words, and where. */
+/** An error in a Dockerfile, with its location. Messages match BuildKit's. */
 public final class DockerfileException extends RuntimeException {
     private final transient Lines lines;
 

@@ -7,10 +7,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces variables in a text and takes quotes and escapes away, as a shell would: {@code $a}, {@code ${a:-b}},
- * {@code ${a#b}}, {@code ${a/b/c}} and their kin.
+ * Expands variables and removes quotes and escapes like a shell: {@code $a}, {@code ${a:-b}}, {@code ${a#b}},
+ * {@code ${a/b/c}} and related forms.
  *
- * <p>What comes out may have up to {@link #LENGTH_MAX} letters.
+ * <p>The result is limited to {@link #LENGTH_MAX} characters.
  */
 public final class Expansion {
     static final int LENGTH_MAX = 1 << 20;
@@ -122,7 +122,7 @@ public final class Expansion {
             }
             part(out, rawEscapes);
             if (out.length() > LENGTH_MAX) {
-                throw new IllegalArgumentException("what it stands for is longer than " + LENGTH_MAX + " letters");
+                throw new IllegalArgumentException("expanded value is longer than " + LENGTH_MAX + " characters");
             }
         }
         if (end != 0) {
@@ -292,7 +292,7 @@ public final class Expansion {
                 from += Character.charCount(letter);
             }
             if (out.length() > LENGTH_MAX) {
-                throw new IllegalArgumentException("what it stands for is longer than " + LENGTH_MAX + " letters");
+                throw new IllegalArgumentException("expanded value is longer than " + LENGTH_MAX + " characters");
             }
         }
         return out.append(value, from, value.length()).toString();

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The flags of one instruction, compared with those that it has. */
+/** The flags of one instruction, validated against those that it supports. */
 final class Flags {
     private final Map<String, List<String>> values = new HashMap<>();
     private final Instruction instruction;

@@ -2,7 +2,10 @@ package io.skep.build.dockerfile;
 
 import java.util.regex.Pattern;
 
-/** The language that a file says it is written in. Every version of Docker's own means the one that is built in. */
+/**
+ * Validates the frontend that a {@code syntax} directive selects. Every version of {@code docker/dockerfile} maps to
+ * the built-in frontend.
+ */
 public final class Frontend {
     /** From whatever registry or mirror. */
     private static final Pattern BUILT_IN =
@@ -18,8 +21,9 @@ public final class Frontend {
     public static void require(String name, Lines lines) {
         if (!BUILT_IN.matcher(name).matches()) {
             throw new DockerfileException(
-                    "the frontend \"" + name
-                            + "\" is not there: Skep builds Dockerfiles with its own; name docker/dockerfile:1, or none",
+                    "frontend \"" + name
+                            + "\" is not supported: Skep has a built-in Dockerfile frontend; use docker/dockerfile:1"
+                            + " or omit the syntax setting",
                     lines);
         }
     }

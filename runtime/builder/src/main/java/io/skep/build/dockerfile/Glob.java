@@ -5,11 +5,11 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A pattern with {@code *} and {@code ?}: for paths, where these stop at a slash and {@code **} does not, or for any
- * text. It is tried in all ways at once, so no pattern takes longer than its length times that of the text.
+ * A wildcard pattern with {@code *} and {@code ?}, for paths (where only {@code **} matches a slash) or for arbitrary
+ * text. Matching simulates an NFA, so its cost is bounded by the pattern length times the text length.
  */
 public final class Glob {
-    /** A part of a pattern that stands for a character, or for many. */
+    /** A pattern element that matches one or more characters, or none. */
     private sealed interface Part {
         record Letter(int letter) implements Part {}
 
@@ -17,7 +17,7 @@ public final class Glob {
 
         record Many(boolean slash) implements Part {}
 
-        /** Nothing, or anything that ends in a slash. */
+        /** Matches the empty string or any text that ends with a slash. */
         record Folders() implements Part {}
 
         record Range(boolean negated, List<int[]> ranges) implements Part {

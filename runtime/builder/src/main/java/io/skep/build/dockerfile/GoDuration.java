@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations as Go writes them, such as {@code 1m30s}. */
+/** Parses and formats durations in Go syntax, such as {@code 1m30s}. */
 public final class GoDuration {
     private static final Pattern PART = Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h)?");
     private static final Map<String, Long> NANOS = Map.of(

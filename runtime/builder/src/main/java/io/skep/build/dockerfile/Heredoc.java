@@ -1,9 +1,9 @@
 package io.skep.build.dockerfile;
 
 /**
- * A text that stands below its instruction.
+ * A here-document that follows an instruction.
  *
- * @param name the word that ends it
- * @param expand whether variables in it are replaced: not when the name is quoted
+ * @param name the delimiter
+ * @param expand whether variables are expanded; false if the delimiter is quoted
  */
 public record Heredoc(String name, boolean expand, String content) {}

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads a .dockerignore: patterns in their order, with {@code !} before those that are exceptions. */
+/** Parses a .dockerignore file into an ordered list of patterns. Exceptions start with {@code !}. */
 public final class IgnoreFile {
     private IgnoreFile() {}
 

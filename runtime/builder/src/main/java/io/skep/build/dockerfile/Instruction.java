@@ -3,11 +3,11 @@ package io.skep.build.dockerfile;
 import java.util.List;
 
 /**
- * An instruction as it is written.
+ * An instruction split into keyword, flags and arguments, but not yet interpreted.
  *
  * @param keyword in upper case
- * @param flags words at the begin that start with two dashes
- * @param rest all that follows them
- * @param text all of it on one line, as builds show it
+ * @param flags the leading words that start with two dashes
+ * @param rest the text after the flags
+ * @param text the whole instruction on one line, for progress output
  */
 record Instruction(String keyword, List<String> flags, String rest, List<Heredoc> heredocs, String text, Lines lines) {}

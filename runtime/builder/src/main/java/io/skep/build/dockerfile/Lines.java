@@ -1,6 +1,6 @@
 package io.skep.build.dockerfile;
 
-/** Lines of a Dockerfile, counted from 1; both ends belong to them. */
+/** An inclusive range of Dockerfile lines, numbered from 1. */
 public record Lines(int first, int last) {
     public static final Lines NONE = new Lines(0, 0);
 }

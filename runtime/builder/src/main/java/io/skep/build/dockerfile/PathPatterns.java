@@ -3,7 +3,10 @@ package io.skep.build.dockerfile;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Patterns as in a .dockerignore: the last one that fits decides, and one that fits a folder fits all in it. */
+/**
+ * Matches paths against .dockerignore patterns. The last matching pattern wins, and a pattern that matches a directory
+ * also matches its contents.
+ */
 public final class PathPatterns {
     private record Rule(Glob glob, boolean exception) {}
 

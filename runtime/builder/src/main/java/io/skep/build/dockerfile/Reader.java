@@ -9,18 +9,16 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Cuts the text of a Dockerfile into instructions: parser directives, joined lines, comments, texts below instructions.
- */
+/** Splits a Dockerfile into instructions, handling parser directives, line continuations, comments and heredocs. */
 final class Reader {
     private static final Pattern DIRECTIVE = Pattern.compile("#\\s*([a-zA-Z][a-zA-Z0-9]*)\\s*=\\s*(.+?)\\s*");
     private static final Pattern HEREDOC = Pattern.compile("\\d*<<(-?)([^<]*)");
     private static final Set<String> WITH_HEREDOCS = Set.of("RUN", "COPY", "ADD");
 
     /**
-     * What a text holds.
+     * The directives and instructions of a Dockerfile.
      *
-     * @param directives by their names in lower case
+     * @param directives by lower-case name
      */
     record Content(Map<String, String> directives, char escape, List<Instruction> instructions) {}
 

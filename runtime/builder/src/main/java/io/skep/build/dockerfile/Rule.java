@@ -2,7 +2,7 @@ package io.skep.build.dockerfile;
 
 import java.util.Locale;
 
-/** A kind of thing that is allowed in a Dockerfile and seldom meant, named and described as clients know it. */
+/** A Dockerfile lint rule (build check), with BuildKit's name and description. */
 public enum Rule {
     STAGE_NAME_CASING("Stage names should be lowercase"),
     FROM_AS_CASING("The 'as' keyword should match the case of the 'from' keyword"),

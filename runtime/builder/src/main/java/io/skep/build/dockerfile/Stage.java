@@ -3,15 +3,15 @@ package io.skep.build.dockerfile;
 import java.util.List;
 
 /**
- * What stands between one FROM and the next.
+ * A build stage: a FROM instruction and the commands up to the next one.
  *
  * @param name in lower case, or empty
- * @param base an earlier stage, an image or scratch; with its variables
- * @param platform as wanted for the base, or empty
- * @param text FROM as it is written
+ * @param base an earlier stage, an image or scratch; variables are not expanded
+ * @param platform the requested platform of the base image, or empty
+ * @param text the FROM instruction as written
  */
 public record Stage(
         int index, String name, String base, String platform, String text, Lines lines, List<Entry> entries) {
-    /** A command and where it stands. */
+    /** A command and its location. */
     public record Entry(Command command, String text, Lines lines) {}
 }

@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
 
-/** Says what somebody may have meant who wrote a word that there is not. */
+/** Suggests the closest known word for a misspelled one ("did you mean"). */
 public final class Suggestion {
     /** Letters that may be wrong. */
     private static final int DISTANCE_MAX = 2;

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads the form {@code ["a", "b"]}, which is JSON and nothing less: what is not is a command for a shell. */
+/** Parses the exec form {@code ["a", "b"]}. It must be valid JSON; anything else is a command in shell form. */
 final class TextArray {
     private final String text;
     private int at;

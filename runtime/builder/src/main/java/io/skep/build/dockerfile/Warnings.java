@@ -9,11 +9,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What was found in one Dockerfile and counts, each once; what comes after {@value #COUNT_MAX} is passed over. */
+/**
+ * Collects the distinct warnings of the enabled lint rules for one Dockerfile. Warnings after the first
+ * {@value #COUNT_MAX} are dropped.
+ */
 public final class Warnings {
     private static final int COUNT_MAX = 1000;
 
-    /** Something that is seldom meant. */
+    /** A violation of a lint rule. */
     public record Warning(Rule rule, String detail, Lines lines) {}
 
     private final Map<String, List<String>> options = new HashMap<>();

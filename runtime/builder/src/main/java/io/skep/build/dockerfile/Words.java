@@ -3,7 +3,7 @@ package io.skep.build.dockerfile;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Splits text at blanks that are not in quotes; quotes and escapes stay as they are. */
+/** Splits text at unquoted whitespace, preserving quotes and escapes. */
 final class Words {
     private Words() {}
 

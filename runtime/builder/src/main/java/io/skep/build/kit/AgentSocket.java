@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A socket behind which the SSH agent of a client answers: its keys never leave the client. */
+/** A Unix socket that forwards connections to the client's SSH agent. The keys never leave the client. */
 final class AgentSocket implements Closeable {
     private static final int PIECE_BYTES = 32 << 10;
 
@@ -66,7 +66,7 @@ final class AgentSocket implements Closeable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            call.cancel("the connection to the agent is over", null);
+            call.cancel("SSH agent connection closed", null);
             open.remove(program);
         }
     }

@@ -8,7 +8,10 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What {@code --annotation} wants written, from the options of an exporter: {@code annotation-LEVEL[PLATFORM].KEY}. */
+/**
+ * The {@code --annotation} values of an exporter, parsed from options of the form
+ * {@code annotation-LEVEL[PLATFORM].KEY}.
+ */
 record Annotations(Map<String, String> options) {
     private static final Pattern NAME = Pattern.compile(
             "annotation(?:-(?<level>manifest|manifest-descriptor|index))?(?:\\[(?<platform>[^]]+)])?\\.(?<key>.+)");

@@ -42,16 +42,17 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A build for one platform that another board does.
+ * Runs the build for one platform on another node.
  *
- * <p>This board calls that one as a client would, and stands there for the client of the build, whose files and secrets
- * go to where they are needed. Of the image only what is not here is fetched.
+ * <p>This node acts as a BuildKit client of the other node and relays the user's session, so that files and secrets go
+ * to the node that needs them. Only the layers that are missing locally are fetched from the result.
  */
 final class BoardBuild {
     private static final int PIECE_BYTES = 1 << 20;
@@ -69,7 +70,7 @@ final class BoardBuild {
         this.loops = loops;
     }
 
-    /** Says that a board was lost while it built; another one may do it. */
+    /** Signals that a node became unreachable during a build, which may be retried on another node. */
     static final class LostException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -78,10 +79,10 @@ final class BoardBuild {
         }
     }
 
-    /** An image that the other board has made, and what is to be run when it need not keep it any more. */
+    /** An image built by the other node, with a callback that releases it there. */
     private record Made(String descriptor, Runnable taken) {}
 
-    /** What is to be closed, the last one first. */
+    /** Cleanup actions, run in reverse order. */
     private static final class Open implements AutoCloseable {
         private final Deque<Runnable> ends = new ArrayDeque<>();
 
@@ -100,8 +101,8 @@ final class BoardBuild {
      *
      * @param platform as the client wants it
      * @param options of the client, for one platform or several
-     * @throws LostException when the board cannot be reached any more
-     * @throws StatusRuntimeException when the build fails there, as the client is to hear it
+     * @throws LostException if the node becomes unreachable
+     * @throws StatusRuntimeException if the remote build fails, with the error to return to the client
      */
     Builder.Built on(Boards.Board board, String platform, Map<String, String> options)
             throws IOException, InterruptedException {
@@ -149,11 +150,17 @@ final class BoardBuild {
                 throw e;
             }
             String why = control.failure == null ? session.failure : control.failure;
-            throw new LostException(why == null ? e.getStatus().toString() : why, e);
+            throw new LostException(
+                    why == null
+                            ? Objects.requireNonNullElse(
+                                    e.getStatus().getDescription(),
+                                    e.getStatus().getCode().name())
+                            : why,
+                    e);
         }
     }
 
-    /** A connection that knows why it broke; gRPC would only say that it did. */
+    /** A stream that records the cause of a connection failure, which gRPC does not report. */
     private static final class Watched implements ByteStream {
         private volatile Boards.@Nullable Connection stream;
         private volatile @Nullable String failure;
@@ -161,7 +168,7 @@ final class BoardBuild {
         private Boards.Connection stream() throws IOException {
             Boards.Connection now = stream;
             if (now == null) {
-                throw new IOException("it is not open");
+                throw new IOException("connection is not open");
             }
             return now;
         }
@@ -193,7 +200,7 @@ final class BoardBuild {
         try {
             Bridge.toServer(session, relay.address(), loops);
         } catch (IOException e) {
-            // The other board is gone; its builds hear it.
+            // The node is unreachable; the calls of its build fail with that.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -214,7 +221,7 @@ final class BoardBuild {
                                 .setRef(id)
                                 .setSession(id)
                                 .addExporters(Exporter.newBuilder().setType(Exports.BOARD))
-                                // The image tells of its steps, for the caches that the client wants written.
+                                // Inline cache records are needed for the caches that the client exports.
                                 .setCache(CacheOptions.newBuilder()
                                         .addExports(CacheOption.newBuilder().setType("inline")))
                                 .build(),
@@ -262,7 +269,10 @@ final class BoardBuild {
             if (e.getCause() instanceof StatusRuntimeException failure) {
                 throw failure;
             }
-            throw new IOException(e.getCause());
+            throw new IOException(
+                    "remote build failed: "
+                            + Objects.requireNonNullElse(e.getCause(), e).getMessage(),
+                    e);
         }
         Builder.Built built = fetch(board, image.descriptor());
         image.taken().run();
@@ -289,7 +299,7 @@ final class BoardBuild {
                         MediaTypes.OCI_MANIFEST,
                         remote(board, described.text("digest")).readNBytes(ImageDocument.BYTES_MAX))
                 instanceof ImageDocument.Manifest manifest)) {
-            throw new IOException("the other board made no image");
+            throw new IOException("remote build did not return an image manifest");
         }
         Json document = Json.parse(remote(board, manifest.config().digest()).readNBytes(ImageConfig.BYTES_MAX));
         List<String> diffIds = document.object("rootfs").texts("diff_ids");

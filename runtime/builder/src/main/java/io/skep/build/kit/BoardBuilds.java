@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Builds for platforms that this board has not: which other boards have them, and what these make of it. */
+/** Selects nodes for the platforms that this node cannot run natively, and runs builds on them with failover. */
 final class BoardBuilds {
     private final Boards boards;
     private final EventLoopGroup loops;
@@ -32,16 +32,15 @@ final class BoardBuilds {
     }
 
     /**
-     * Returns the boards that can do a build as a whole, the best first; none when no program of it needs another board
-     * than this.
+     * Returns the nodes that can run the whole build, best first; none if every RUN step is native to this node.
      *
-     * <p>Only the Dockerfile is looked at: images for another board need not come here first.
+     * <p>Only the Dockerfile is inspected, so base images for other platforms are not pulled to this node.
      */
     List<Board> able(Dockerfile file, BuildRequest request) throws InterruptedException {
         try {
             return able(programs(file, request)).isEmpty()
                     ? List.of()
-                    // What is to run on the platform of the builder runs on that board's.
+                    // On the remote node, BUILDPLATFORM is that node's platform.
                     : boards.having(programs(file, request.onItsPlatform()));
         } catch (BuildException e) {
             // The plan that is made with the images says it.
@@ -49,7 +48,7 @@ final class BoardBuilds {
         }
     }
 
-    /** Returns the boards that run programs of all these platforms; none when this one does. */
+    /** Returns the nodes that support all these platforms; none if this node does. */
     List<Board> able(Collection<Platform> programs) {
         return programs.stream().allMatch(Emulation::isNative) ? List.of() : boards.having(programs);
     }
@@ -74,7 +73,7 @@ final class BoardBuilds {
         return new BaseImage(name, "", document);
     }
 
-    /** One of the two. */
+    /** Either a result or a failure. */
     private record Outcome(
             Builder.@Nullable Built built, @Nullable StatusRuntimeException failure) {
         Builder.Built require() {
@@ -86,7 +85,7 @@ final class BoardBuilds {
     }
 
     /**
-     * Has a board build; when it is lost, the next one.
+     * Builds on the first node, and fails over to the next if it becomes unreachable.
      *
      * @param options of the client, for one platform or several
      */
@@ -114,11 +113,12 @@ final class BoardBuilds {
             } catch (BoardBuild.LostException e) {
                 lost.append("node ")
                         .append(board.name())
-                        .append(" was lost (")
+                        .append(" became unreachable (")
                         .append(e.getMessage())
                         .append("), ");
             }
         }
-        throw new IOException(platform + " was not built: " + lost + "and no other node has this platform");
+        throw new IOException(
+                "failed to build for " + platform + ": " + lost + "and no other node supports this platform");
     }
 }

@@ -6,7 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** The other boards of a cluster, which build for the platforms that this one has not. */
+/** The other cluster nodes, which build for the platforms that this node cannot run natively. */
 public interface Boards {
     /** Returns the platforms whose programs any of them runs. */
     List<Platform> platforms();
@@ -14,7 +14,7 @@ public interface Boards {
     /** Returns those that run programs of all these platforms, the best first. */
     List<Board> having(Collection<Platform> platforms);
 
-    /** A board whose builder can be called as a client would. */
+    /** A node whose builder is reachable over the BuildKit protocol. */
     interface Board {
         /** Returns what users call it. */
         String name();
@@ -23,12 +23,12 @@ public interface Boards {
          * Opens one of its doors for clients.
          *
          * @param path /grpc or /session
-         * @throws IOException when the board cannot be reached, or has no such door
+         * @throws IOException if the node is unreachable or does not serve the endpoint
          */
         Connection open(String path, Map<String, String> headers) throws IOException, InterruptedException;
     }
 
-    /** A connection to a board. */
+    /** A connection to a build node. */
     interface Connection extends ByteStream, AutoCloseable {
         @Override
         void close();

@@ -19,9 +19,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * Carries the bytes of a connection that began as HTTP to gRPC in this process, and back.
+ * Connects an upgraded HTTP connection to an in-process gRPC server or channel.
  *
- * <p>Towards the client one piece is read at a time, so a slow client slows gRPC down.
+ * <p>Data for the client is read one chunk at a time, so a slow client applies backpressure to gRPC.
  */
 final class Bridge extends ChannelInboundHandlerAdapter {
     /** As nothing is read that is empty, it can stand for the end. */
@@ -66,7 +66,7 @@ final class Bridge extends ChannelInboundHandlerAdapter {
                             try {
                                 bridge.carry(context.channel());
                             } catch (IOException e) {
-                                // The client is gone; gRPC hears it from its channel.
+                                // The client has disconnected; gRPC sees its channel close.
                             } catch (InterruptedException e) {
                                 Thread.currentThread().interrupt();
                             }

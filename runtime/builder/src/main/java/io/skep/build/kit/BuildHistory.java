@@ -32,10 +32,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The builds that run, and the last {@value #RECORDS_MAX} that have ended.
+ * Records the running builds and the last {@value #RECORDS_MAX} completed ones.
  *
- * <p>Each that has ended is one file, whole or not there: its record, then its progress, each message after its length.
- * Nothing of these is held in memory. No build fails for its history: what cannot be written or read is left out.
+ * <p>Each completed build is one atomically written file of length-delimited messages: the record, then the progress.
+ * Completed builds are not held in memory. A history error never fails a build: records that cannot be written or read
+ * are skipped.
  */
 final class BuildHistory {
     static final int RECORDS_MAX = 50;
@@ -70,12 +71,12 @@ final class BuildHistory {
             AtomicFiles.write(file(record.getRef()), content.toByteArray());
             Files.setLastModifiedTime(file(record.getRef()), FileTime.from(Times.of(record.getCompletedAt())));
         } catch (IOException e) {
-            LOG.warn("a build is missing from the history in {}: {}", folder, e.getMessage());
+            LOG.warn("build: failed to write history record in {}: {}", folder, e.getMessage());
         }
         tell(BuildHistoryEvent.Type.COMPLETE, record);
     }
 
-    /** Tells what there is; then, unless the request wants no more, what happens until {@link #leave}. */
+    /** Sends the existing records and then, unless the request exits early, new events until {@link #leave}. */
     synchronized void listen(BuildHistoryRequest request, Consumer<BuildHistoryEvent> listener) {
         running.values().forEach(record -> listener.accept(event(BuildHistoryEvent.Type.STARTED, record)));
         if (!request.getActiveOnly()) {
@@ -92,7 +93,7 @@ final class BuildHistory {
         listeners.remove(listener);
     }
 
-    /** Tells the progress of a build that has ended; returns whether there is one. */
+    /** Replays the progress of a completed build. Returns false if it is not in the history. */
     boolean replay(String reference, Consumer<StatusResponse> client) throws IOException {
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file(reference)))) {
             var _ = BuildRecord.parseDelimitedFrom(in);
@@ -108,11 +109,11 @@ final class BuildHistory {
 
     synchronized void remove(String reference) throws IOException {
         if (running.containsKey(reference)) {
-            throw EngineException.conflict("the build " + reference + " still runs: remove it when it has ended");
+            throw EngineException.conflict("build " + reference + " is still running: remove it after it has finished");
         }
         if (!Files.deleteIfExists(file(reference))) {
             throw EngineException.notFound(
-                    "the build " + reference + " is not in the history: see docker buildx history ls");
+                    "build " + reference + " not found in history: see docker buildx history ls");
         }
         tell(
                 BuildHistoryEvent.Type.DELETED,

@@ -25,10 +25,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The door for clients that speak BuildKit's language: gRPC on connections that began as HTTP.
+ * Serves the BuildKit protocol: gRPC over upgraded HTTP connections.
  *
- * <p>There are two kinds. On one the client calls: what it wants built, and how that gets on. On the other it is
- * called: for its files and its logins. Nothing of this exists before the first client comes.
+ * <p>There are two kinds of connection. On a control connection the client starts builds and follows their progress. On
+ * a session connection the server calls the client for files and credentials. The server is created only when the first
+ * client connects.
  */
 public final class BuildKit implements AutoCloseable {
     static final Context.Key<String> BUILD = Context.key("build");
@@ -47,9 +48,9 @@ public final class BuildKit implements AutoCloseable {
     private final Server server;
 
     /**
-     * Opens the door.
+     * Starts the server.
      *
-     * @param boards build for the platforms that this one has not; null when it is such a board itself, and others call
+     * @param boards the nodes that build for other platforms; null if this server serves other nodes rather than users
      */
     public BuildKit(Engine engine, @Nullable Boards boards) throws IOException {
         KitBuilds builds = new KitBuilds(engine, sessions, boards == null ? null : new BoardBuilds(boards, loops));
@@ -98,7 +99,7 @@ public final class BuildKit implements AutoCloseable {
         Bridge.toServer(stream, address, loops);
     }
 
-    /** A client that can be called. */
+    /** A registered client session. Closing it unregisters the session. */
     public interface Offer extends AutoCloseable {
         @Override
         void close();

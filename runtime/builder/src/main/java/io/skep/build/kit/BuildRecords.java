@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the history says of a build, without what could log in anywhere. */
+/** Creates build history records, with credentials redacted. */
 final class BuildRecords {
     private static final int TEXT_LENGTH_MAX = 2000;
     private static final int OPTIONS_MAX = 200;

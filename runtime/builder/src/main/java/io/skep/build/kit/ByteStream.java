@@ -3,7 +3,7 @@ package io.skep.build.kit;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that carries bytes both ways. */
+/** A bidirectional byte stream. */
 public interface ByteStream {
     /** Waits for the next bytes; null when no more come. */
     byte @Nullable [] read() throws IOException, InterruptedException;

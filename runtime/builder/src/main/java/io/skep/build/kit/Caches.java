@@ -50,8 +50,9 @@ final class Caches {
             try {
                 return Reference.parse(name).orLatest().canonical();
             } catch (IllegalArgumentException e) {
-                throw EngineException.invalid("a cache in a registry needs a name, as in ref=registry/app:cache: "
-                        + (name.isEmpty() ? "there is none" : String.valueOf(e.getMessage())));
+                throw EngineException.invalid("invalid registry cache reference: "
+                        + (name.isEmpty() ? "ref is missing" : String.valueOf(e.getMessage()))
+                        + "; expected an image name, as in ref=registry/app:cache");
             }
         }
     }
@@ -70,7 +71,7 @@ final class Caches {
                 from.add(new Cache(type, new OutputOptions("cache importer " + type, each.map("Attrs"))));
             }
         } catch (IOException e) {
-            throw EngineException.invalid("cache-imports cannot be read: " + e.getMessage());
+            throw EngineException.invalid("failed to parse cache-imports: " + e.getMessage());
         }
         for (CacheOption each : exports) {
             to.add(new Cache(
@@ -78,7 +79,7 @@ final class Caches {
         }
         from.stream().filter(cache -> !cache.ignoresErrors()).forEach(Caches::checkImport);
         to.stream().filter(cache -> !cache.ignoresErrors()).forEach(Caches::checkExport);
-        // The response has room for one manifest, which the client enters in the index of each directory.
+        // The response carries one manifest, which the client enters in the index of each directory.
         if (to.stream()
                         .filter(cache -> cache.type().equals(LOCAL))
                         .map(cache -> List.of(cache.takesAll(), ImageWriter.Format.of(cache.options())))
@@ -149,7 +150,7 @@ final class Caches {
                 (bench, layer, diffId, on) -> bench.fetch(() -> store.open(layer), layer, diffId, on));
     }
 
-    /** Lets the image itself tell of its steps, if that is wanted. */
+    /** Embeds cache records in the image if an inline cache was requested. */
     void mark(Builder.Built built) {
         if (to.stream().anyMatch(each -> each.type().equals(INLINE))) {
             SharedSteps.tell(built.document(), built.files().diffIds(), built.steps());
@@ -161,7 +162,7 @@ final class Caches {
         return to.stream().anyMatch(Cache::takesAll);
     }
 
-    /** Exports the steps; returns what the client is told. */
+    /** Exports the caches and returns the response fields for the client. */
     Map<String, String> write(Builder.Built built, Workbench bench, Images images, Exports.Build build, StatusFeed feed)
             throws Exception {
         Map<String, String> response = Map.of();

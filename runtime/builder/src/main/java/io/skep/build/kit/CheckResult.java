@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code docker build --check} is answered: warnings with their places in the Dockerfile, nothing is built. */
+/**
+ * Produces the response to {@code docker build --check}: lint warnings with their Dockerfile locations. Nothing is
+ * built.
+ */
 final class CheckResult {
     static final String REQUEST = "frontend.lint";
     private static final String VERSION = "1.0.0";

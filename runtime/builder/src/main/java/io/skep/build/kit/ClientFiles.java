@@ -23,16 +23,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the client of a build gives: its Dockerfile, its secrets, and its folders, of which only that comes which some
- * step needs.
+ * The build context of a BuildKit session: the client's Dockerfile, secrets and directories. Only the paths that a step
+ * needs are transferred.
  *
- * <p>A copy of each folder is kept, so that only what has changed comes the next time.
+ * <p>A copy of each directory is cached, so the next build transfers only the changes.
  */
 final class ClientFiles implements Context, AutoCloseable {
     private static final String STANDARD_INPUT = "http://buildkit-session/";
     private static final String CONTEXT = "context";
 
-    /** What came from the client's standard input, for other boards: the client gives it once only. */
+    /** The context from the client's standard input, kept for remote builds because the client sends it only once. */
     static final String INPUT = "input";
 
     private final Client client;
@@ -55,7 +55,7 @@ final class ClientFiles implements Context, AutoCloseable {
 
     private volatile List<Plan> plans = List.of();
 
-    /** How the client is called. */
+    /** Supplies the client's session. */
     @FunctionalInterface
     interface Client {
         ClientSession session() throws IOException, InterruptedException;
@@ -130,7 +130,7 @@ final class ClientFiles implements Context, AutoCloseable {
     /**
      * Says what will be needed.
      *
-     * @param alone whether no other board needs anything
+     * @param alone whether no part of the build runs on another node
      */
     void plan(List<Plan> all, boolean alone) throws IOException {
         plans = all;
@@ -146,7 +146,7 @@ final class ClientFiles implements Context, AutoCloseable {
             return session.hasAgent(id) ? Optional.of(new AgentSocket(session, id, socket)) : Optional.empty();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("the build was given up", e);
+            throw new IOException("build canceled", e);
         }
     }
 
@@ -156,7 +156,7 @@ final class ClientFiles implements Context, AutoCloseable {
             return client.session().secret(id);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("the build was given up", e);
+            throw new IOException("build canceled", e);
         }
     }
 

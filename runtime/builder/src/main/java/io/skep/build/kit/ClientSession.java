@@ -42,9 +42,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
-/** What a client offers to its build: its files, and what it would tell registries. */
+/**
+ * A BuildKit session: the connection over which a build requests files, secrets, SSH agents and registry credentials
+ * from the client.
+ */
 final class ClientSession implements AutoCloseable {
     private static final int MESSAGE_BYTES_MAX = 16 << 20;
     private static final int WINDOW_BYTES = 4 << 20;
@@ -68,7 +72,7 @@ final class ClientSession implements AutoCloseable {
         channel = channel(bridge, loops);
     }
 
-    /** Returns what calls whoever is behind a bridge. */
+    /** Returns a gRPC channel to the peer behind a bridge. */
     static ManagedChannel channel(io.netty.channel.Channel bridge, EventLoopGroup loops) {
         return NettyChannelBuilder.forAddress(bridge.localAddress())
                 .channelType(LocalChannel.class)
@@ -109,7 +113,8 @@ final class ClientSession implements AutoCloseable {
         } catch (StatusException e) {
             throw new IOException(
                     e.getStatus().getDescription() == null
-                            ? "the client gives no files: " + e.getStatus().getCode()
+                            ? "failed to receive files from client: "
+                                    + e.getStatus().getCode()
                             : e.getStatus().getDescription(),
                     e);
         }
@@ -136,7 +141,7 @@ final class ClientSession implements AutoCloseable {
         } catch (StatusException e) {
             throw refused(e);
         } finally {
-            call.cancel("the transfer is over", null);
+            call.cancel("transfer finished", null);
         }
     }
 
@@ -149,7 +154,7 @@ final class ClientSession implements AutoCloseable {
             return true;
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
-                throw new IOException("the client does not say whether it has an SSH agent", e);
+                throw new IOException("timed out checking the client for an SSH agent", e);
             }
             return false;
         }
@@ -174,7 +179,7 @@ final class ClientSession implements AutoCloseable {
         } catch (StatusException e) {
             throw refused(e);
         } finally {
-            call.cancel("the transfer is over", null);
+            call.cancel("transfer finished", null);
         }
     }
 
@@ -201,7 +206,7 @@ final class ClientSession implements AutoCloseable {
             throw refused(e);
         } finally {
             if (!complete) {
-                call.cancel("the archive could not be written", null);
+                call.cancel("failed to write archive", null);
             }
         }
     }
@@ -216,10 +221,14 @@ final class ClientSession implements AutoCloseable {
     private static IOException refused(StatusException e) {
         String text = e.getStatus().getDescription();
         return new IOException(
-                text == null ? "the client takes no files: " + e.getStatus().getCode() : text, e);
+                text == null
+                        ? "failed to transfer files with client: "
+                                + e.getStatus().getCode()
+                        : text,
+                e);
     }
 
-    /** Sends bytes as pieces of one call. */
+    /** Sends bytes as the messages of a streaming call. */
     private static final class PieceOutput extends OutputStream {
         private final BlockingClientCall<Piece, Piece> call;
 
@@ -241,14 +250,14 @@ final class ClientSession implements AutoCloseable {
                             .setData(ByteString.copyFrom(bytes, from, size))
                             .build());
                     if (!taken) {
-                        throw new IOException("the client takes no more of the archive");
+                        throw new IOException("failed to send archive: client closed the stream");
                     }
                 }
             } catch (StatusException e) {
                 throw refused(e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new InterruptedIOException("the build was given up");
+                throw new InterruptedIOException("build canceled");
             }
         }
     }
@@ -286,7 +295,10 @@ final class ClientSession implements AutoCloseable {
             if (code == Status.Code.NOT_FOUND || code == Status.Code.UNIMPLEMENTED) {
                 return Optional.empty();
             }
-            throw new IOException("the client does not give the secret " + id + ": " + e.getStatus(), e);
+            throw new IOException(
+                    "failed to get secret " + id + " from client: "
+                            + Objects.requireNonNullElse(e.getStatus().getDescription(), code.name()),
+                    e);
         }
     }
 

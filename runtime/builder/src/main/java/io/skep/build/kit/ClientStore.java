@@ -63,7 +63,7 @@ final class ClientStore {
                     Json configuration = Json.parse(read(config.digest(), config.size(), ImageConfig.BYTES_MAX));
                     if (configuration.object("rootfs").texts("diff_ids").size() != layers.size()) {
                         throw new IOException(
-                                "the manifest " + current + " and its configuration list different layers");
+                                "invalid manifest " + current + ": its layers do not match the image configuration");
                     }
                     return new Image(current, config.digest(), configuration, layers);
                 }
@@ -75,7 +75,7 @@ final class ClientStore {
                             .digest();
             }
         }
-        throw new IOException("the indexes of " + digest + " are nested too deeply");
+        throw new IOException("image index " + digest + " is nested too deeply");
     }
 
     private static int distance(Platform wanted, ContentDescriptor entry) {
@@ -96,11 +96,11 @@ final class ClientStore {
 
     private byte[] read(String digest, long size, int max) throws IOException {
         if (size > max) {
-            throw new IOException("the blob " + digest + " is larger than " + max + " bytes");
+            throw new IOException("blob " + digest + " is larger than " + max + " bytes");
         }
         byte[] bytes = open(new ContentDescriptor("", digest, size)).readNBytes((int) size);
         if (!Digests.of(bytes).equals(digest)) {
-            throw new IOException("the client's blob " + digest + " is damaged: its content has another digest");
+            throw new IOException("client blob " + digest + " is corrupt: digest mismatch");
         }
         return bytes;
     }
@@ -138,7 +138,7 @@ final class ClientStore {
                     throw failure("write", blob.digest(), e.getStatus());
                 }
             } finally {
-                call.cancel("the transfer is over", null);
+                call.cancel("transfer finished", null);
             }
         }
     }
@@ -175,7 +175,7 @@ final class ClientStore {
             throws IOException, InterruptedException, StatusException {
         var _ = call.write(request);
         if (call.read() == null) {
-            throw new IOException("the client ended the upload of " + request.getExpected() + " early");
+            throw new IOException("failed to upload blob " + request.getExpected() + ": client closed the stream");
         }
     }
 

@@ -9,7 +9,7 @@ import io.skep.containerd.content.ReadContentResponse;
 import io.skep.engine.Engine;
 import java.io.IOException;
 
-/** Gives another board of the cluster what an image is made of that was built for it. */
+/** Serves the blobs of a built image to the node that requested the build. */
 final class ContentService extends ContentGrpc.ContentImplBase {
     private static final int PIECE_BYTES_MAX = 4 << 20;
 
@@ -19,7 +19,7 @@ final class ContentService extends ContentGrpc.ContentImplBase {
         this.engine = engine;
     }
 
-    /** Answers one piece, which is empty at the end: whoever asks for the next one has taken it. */
+    /** Returns one chunk, which is empty at the end. The caller controls the flow by requesting the next. */
     @Override
     public void read(ReadContentRequest request, StreamObserver<ReadContentResponse> board) {
         try {

@@ -37,7 +37,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What clients ask of the builder as a whole: builds from their begin to their end. */
+/**
+ * Implements BuildKit's Control service: starting builds, progress, history, worker information and cache management.
+ */
 final class ControlService extends ControlGrpc.ControlImplBase {
     private static final BuildkitVersion VERSION = BuildkitVersion.newBuilder()
             .setPackage("skep")
@@ -181,8 +183,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 feed.follow(client);
             }
         } catch (IOException e) {
-            client.onError(
-                    Failures.of("the log of the build " + request.getRef() + " cannot be read: " + e.getMessage()));
+            client.onError(Failures.of("failed to read log of build " + request.getRef() + ": " + e.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (StatusRuntimeException e) {
@@ -216,8 +217,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             UpdateBuildHistoryRequest request, StreamObserver<UpdateBuildHistoryResponse> client) {
         answerAll(client, () -> {
             if (request.getPinned()) {
-                throw EngineException.invalid("a build cannot be pinned: the history has the last "
-                        + BuildHistory.RECORDS_MAX + "; save its log");
+                throw EngineException.invalid("pinning builds is not supported: the history keeps the last "
+                        + BuildHistory.RECORDS_MAX + " builds; save the log instead");
             }
             if (request.getDelete()) {
                 builds.history().remove(request.getRef());

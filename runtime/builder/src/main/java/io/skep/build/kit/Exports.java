@@ -36,8 +36,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What becomes of a finished build: an image that is kept here or pushed, and files or archives that are sent to the
- * client. Several of them at once, if the client wants that.
+ * The exporters of a build, which store or push the image, or send files and archives to the client. A build may have
+ * several.
  */
 final class Exports {
     private static final String TO_IMAGE = "exporting to image";
@@ -46,11 +46,11 @@ final class Exports {
     private static final String NAMES = "image.name";
     static final String DESCRIPTOR = "containerimage.descriptor";
 
-    /** What another board of the cluster asks for: the image is kept until it has taken that. */
+    /** The exporter that another node requests: the image is kept until that node has fetched it. */
     static final String BOARD = "skep.board";
 
     static final String INSECURE = "registry.insecure";
-    static final String DATE = "source-date-epoch";
+
     private static final String SPLIT = "platform-split";
     private static final String PUSH = "push";
     private static final String STORE = "store";
@@ -61,16 +61,26 @@ final class Exports {
     private static final Set<String> FLAGS = Set.of(SPLIT, PUSH, INSECURE, STORE, CANONICAL, TAR, INLINE_ATTESTATION);
 
     /** Further options. All but the first two are applied by the client, or ask for what always holds here. */
-    private static final Set<String> OPTIONS =
-            Set.of("name", DATE, "dest", "load", "unpack", "rewrite-timestamp", "dangling-name-prefix");
+    private static final Set<String> OPTIONS = Set.of(
+            "name",
+            KitOptions.SOURCE_DATE_EPOCH,
+            "dest",
+            "load",
+            "unpack",
+            "rewrite-timestamp",
+            "dangling-name-prefix");
 
     private final List<Output> wanted = new ArrayList<>();
     private final boolean asSeveral;
 
-    /** What was built for one platform. */
+    /** The build result for one platform. */
     record Result(Builder.Built built, Optional<Provenance> provenance) {}
 
-    /** @param number by which the client knows it */
+    /**
+     * One requested exporter.
+     *
+     * @param number the index by which the client identifies it
+     */
     private record Output(int number, String type, OutputOptions options, ImageWriter.Format format) {
         boolean isPushed() {
             return options.flag(PUSH, false);
@@ -95,7 +105,7 @@ final class Exports {
     /**
      * Reads what is wanted.
      *
-     * @param forBoards whether other boards ask, not users
+     * @param forBoards whether the caller is another node rather than a user
      * @param asSeveral whether the result for one platform has the form of that for several
      * @throws EngineException when an exporter or an option is not supported
      */
@@ -106,7 +116,7 @@ final class Exports {
             if (!Set.of("moby", "image", "local", "tar", "oci", "docker").contains(type)
                     && !(forBoards && type.equals(BOARD))) {
                 throw EngineException.invalid(
-                        "exporter \"" + type + "\" could not be found: there are image, local, tar, oci and docker");
+                        "exporter \"" + type + "\" could not be found: expected image, local, tar, oci or docker");
             }
             OutputOptions options =
                     new OutputOptions("exporter " + (type.equals("moby") ? "image" : type), each.getAttrsMap());
@@ -120,29 +130,31 @@ final class Exports {
         }
     }
 
-    /** What the exports need of their build. */
+    /** Gives exporters access to the client's session and registry credentials. */
     interface Build {
         ClientSession session() throws IOException, InterruptedException;
 
-        /** Returns what the client would tell the registry of an image. */
+        /** Returns the client's registry credentials for an image. */
         String login(String image);
     }
 
-    /** @throws EngineException when something is wanted that has room for one platform only */
+    /** @throws EngineException if an exporter supports only one platform */
     void requireRoomForSeveral() {
         for (Output each : wanted) {
             if (each.type().equals("docker")) {
                 throw EngineException.invalid(
-                        "the exporter docker takes one platform at a time: use type=oci, or build for each by itself");
+                        "the docker exporter does not support multi-platform builds: use type=oci, or build each platform"
+                                + " separately");
             }
             if (!each.options().flag(SPLIT, true)) {
                 throw EngineException.invalid(
-                        SPLIT + "=false is not there for several platforms: leave it out, and each gets a folder");
+                        SPLIT
+                                + "=false is not supported for multi-platform builds: omit it to get one directory per platform");
             }
         }
     }
 
-    /** Makes all of them of what was built for each platform; returns what the client is told of them. */
+    /** Runs all exporters on the results of all platforms and returns the response fields for the client. */
     Map<String, String> make(List<Result> all, Workbench bench, Images images, Build build, StatusFeed feed)
             throws Exception {
         Map<String, String> told = new LinkedHashMap<>();
@@ -214,7 +226,7 @@ final class Exports {
                 Files.write(root.path().resolve(name), statement, StandardOpenOption.CREATE_NEW);
             } catch (FileAlreadyExistsException e) {
                 throw new IOException(
-                        "the output already has a file " + name + ": add filename=NAME to --provenance", e);
+                        "file " + name + " already exists in the output: add filename=NAME to --provenance", e);
             }
         });
     }

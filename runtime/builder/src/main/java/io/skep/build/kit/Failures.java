@@ -14,7 +14,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
-/** Failures of builds as BuildKit's clients read them: they print the lines of the Dockerfile from the details. */
+/** Converts build failures into BuildKit's gRPC errors. Clients print the Dockerfile excerpt from the error details. */
 final class Failures {
     private static final int UNKNOWN = 2;
     private static final String TYPES = "github.com/moby/buildkit/";

@@ -26,14 +26,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receiving side of a transfer of files: the sender lists all of them, and meanwhile those that are asked for come
- * in pieces, several at a time.
+ * The receiving side of BuildKit's file sync protocol. The sender lists all files, and the requested ones arrive in
+ * chunks, several at a time, while the listing continues.
  *
- * <p>What is in the folder already and is the same as the client's is not asked for; what the client has no more is
- * deleted. A file whose time has no parts of a second was dated by a program, such as one that unpacks archives: its
- * time says nothing of its contents, so it is asked for again.
+ * <p>Unchanged files are not requested, and files that the client no longer has are deleted. A modification time
+ * without a fractional second was set by a tool such as an archive extractor and says nothing about the contents, so
+ * such a file is always requested.
  *
- * <p>The client is not trusted: names that lead out of the folder, or over a link, are refused.
+ * <p>The client is untrusted: paths that escape the directory or traverse a symbolic link are rejected.
  */
 final class FileReceiver {
     private static final int ASKED_MAX = 256;
@@ -46,7 +46,7 @@ final class FileReceiver {
 
     private record Wanted(int id, Stat stat) {}
 
-    /** What a transfer led to, and how many bytes came for that. */
+    /** The directory state after a transfer, and the number of bytes received. */
     record Received(FolderCopy.State state, long bytes) {}
 
     private final Sender sender;
@@ -62,13 +62,13 @@ final class FileReceiver {
     private long sizeBytes;
     private long bytes;
 
-    /** The other side. */
+    /** The connection to the sending side. */
     interface Sender {
         /** Returns the next packet, or null, once, at the end. */
         @Nullable
         Packet read() throws StatusException, InterruptedException;
 
-        /** Sends without waiting; whoever does bounds what is unanswered. */
+        /** Sends without blocking. The caller must bound the outstanding requests. */
         void write(Packet packet);
     }
 
@@ -118,7 +118,7 @@ final class FileReceiver {
     private Packet next() throws IOException, StatusException, InterruptedException {
         Packet packet = sender.read();
         if (packet == null) {
-            throw new IOException("the client ended the transfer of files");
+            throw new IOException("client closed the file transfer early");
         }
         bytes += packet.getSerializedSize();
         if (packet.getType() == Packet.Type.ERR) {
@@ -156,11 +156,11 @@ final class FileReceiver {
         Path path = place(name);
         int id = listed.size();
         if (id == FILES_MAX) {
-            throw new IOException("more than " + FILES_MAX + " files");
+            throw new IOException("too many files in build context: the limit is " + FILES_MAX);
         }
         // Or a folder could become a link, and lead what is said to be in it elsewhere.
         if (!listed.add(name)) {
-            throw new IOException("the client names a file twice: " + name);
+            throw new IOException("client sent a duplicate path: " + name);
         }
         sizeBytes += stat.getSize();
         boolean isFolder = (stat.getMode() & GoMode.FOLDER) != 0;
@@ -199,10 +199,10 @@ final class FileReceiver {
     private Path place(String name) throws IOException {
         int slash = name.lastIndexOf('/');
         if (NO_NAMES.contains(name.substring(slash + 1)) || name.startsWith("/") || name.indexOf('\0') >= 0) {
-            throw new IOException("the client names a file that cannot be: " + name);
+            throw new IOException("client sent an invalid path: " + name);
         }
         if (slash >= 0 && !folders.containsKey(parent(name))) {
-            throw new IOException("the client names a file before its folder: " + name);
+            throw new IOException("client sent a path before its parent directory: " + name);
         }
         return folder.resolve(FileNames.path(name));
     }
@@ -255,7 +255,7 @@ final class FileReceiver {
     private void write(Packet packet) throws IOException {
         Wanted file = asked.get(packet.getId());
         if (packet.getType() != Packet.Type.DATA || file == null) {
-            throw new IOException("the client sends what nobody asked for");
+            throw new IOException("client sent an unrequested packet");
         }
         NewFile out = open.get(file.id());
         if (out == null) {

@@ -22,10 +22,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The sending side of a transfer of files: all are listed, each folder before what is in it, then those are sent that
- * the client asks for.
+ * The sending side of BuildKit's file sync protocol. It lists all files, each directory before its contents, and then
+ * sends those that the client requests.
  *
- * <p>Nobody changes the files meanwhile, and none is followed.
+ * <p>The files must not change during the transfer. Symbolic links are not followed.
  */
 final class FileSender {
     private static final int PIECE_BYTES = 256 << 10;
@@ -54,7 +54,7 @@ final class FileSender {
             packet = call.read();
         }
         if (packet == null) {
-            throw new IOException("the client ended the transfer of files");
+            throw new IOException("client closed the file transfer early");
         }
         call.write(Packet.newBuilder().setType(Packet.Type.FIN).build());
         call.halfClose();
@@ -85,8 +85,7 @@ final class FileSender {
 
     private void tell(Path path, String name, Status status) throws IOException, StatusException, InterruptedException {
         if (!new String(FileNames.bytes(name), StandardCharsets.UTF_8).equals(name)) {
-            throw new IOException(
-                    "the name of " + name + " is no UTF-8, so it can only be sent in an archive: type=tar");
+            throw new IOException("file name " + name + " is not valid UTF-8: export an archive with type=tar instead");
         }
         Instant modified = status.modified().toInstant();
         Stat.Builder stat = Stat.newBuilder()
@@ -122,7 +121,7 @@ final class FileSender {
         }
         Path file = files.get(packet.getId());
         if (packet.getType() != Packet.Type.REQ || file == null) {
-            throw new IOException("the client asks for a file that is not there: " + packet.getId());
+            throw new IOException("client requested an unknown file ID: " + packet.getId());
         }
         Packet.Builder data = Packet.newBuilder().setType(Packet.Type.DATA).setId(packet.getId());
         try (InputStream in = Files.newInputStream(file)) {

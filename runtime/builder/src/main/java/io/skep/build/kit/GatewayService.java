@@ -19,7 +19,10 @@ import io.skep.buildkit.gateway.SolveRequest;
 import io.skep.buildkit.gateway.SolveResponse;
 import java.util.Map;
 
-/** What a client asks within one build: to read the Dockerfile, and then to go on. */
+/**
+ * Implements BuildKit's LLBBridge (gateway) service, through which a client has the Dockerfile planned and then starts
+ * the build.
+ */
 final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
     private static final String PLANNED = "planned";
 
@@ -29,7 +32,7 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
         this.builds = builds;
     }
 
-    /** Does something with the build that a call is about. */
+    /** An operation on the build that a call refers to. */
     @FunctionalInterface
     private interface Work<T> {
         T with(KitBuild build) throws InterruptedException;
@@ -79,8 +82,8 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
             // With BUILDKIT_SYNTAX clients name the one that runs others; that argument is looked at with all options.
             boolean named = request.containsFrontendOpt(KitOptions.BUILD_ARGUMENT + "BUILDKIT_SYNTAX");
             if (!named && !request.getFrontend().equals("dockerfile.v0")) {
-                throw Failures.of("the frontend \"" + request.getFrontend()
-                        + "\" is not there: Skep builds from Dockerfiles, with the one that is built in");
+                throw Failures.of("frontend \"" + request.getFrontend()
+                        + "\" is not supported: Skep has only its built-in Dockerfile frontend");
             }
             Map<String, ByteString> told = build.prepare(
                     new KitOptions(request.getFrontendOptMap()),
@@ -111,7 +114,7 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
         });
     }
 
-    /** The client brings back what it was told, for its other call to end with. */
+    /** The client returns the error that it received, so that its Solve call fails with it. */
     private static StatusRuntimeException failure(ReturnRequest request) {
         try {
             return StatusProto.toStatusRuntimeException(

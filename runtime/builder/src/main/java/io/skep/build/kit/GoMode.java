@@ -2,7 +2,7 @@ package io.skep.build.kit;
 
 import io.skep.engine.file.TreeArchive.Status;
 
-/** What a file is and who may do what with it, as Go writes it (os.FileMode), which BuildKit's clients do. */
+/** Converts between Linux file modes and Go's {@code os.FileMode}, which BuildKit clients use. */
 final class GoMode {
     static final int FOLDER = 1 << 31;
     static final int LINK = 1 << 27;

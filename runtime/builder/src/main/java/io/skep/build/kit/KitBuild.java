@@ -51,8 +51,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One build of a client that speaks BuildKit's language. The client asks for it in two steps: first the Dockerfile is
- * read and planned, then, when the client has seen that, built.
+ * One build of a BuildKit client. It has two phases: the Dockerfile is read and planned, and the build runs once the
+ * client has accepted the result.
  */
 final class KitBuild implements Exports.Build {
 
@@ -67,7 +67,7 @@ final class KitBuild implements Exports.Build {
     private final StatusFeed feed = new StatusFeed();
     private final Instant started = Instant.now();
 
-    /** What the client is told in the end: about the image, or why there is none. */
+    /** The exporter response for the client, or the build's failure. */
     private final CompletableFuture<Map<String, String>> result = new CompletableFuture<>();
 
     private KitOptions options = new KitOptions(Map.of());
@@ -88,14 +88,14 @@ final class KitBuild implements Exports.Build {
     private volatile boolean canceled;
 
     /**
-     * What is to be done for one platform.
+     * The work for one platform.
      *
-     * @param plan null when another board makes its own
-     * @param boards that do it; none when this one does
+     * @param plan null if another node plans the build itself
+     * @param boards the candidate nodes; empty if this node builds it
      */
     private record Part(String platform, @Nullable Plan plan, List<Boards.Board> boards) {}
 
-    /** @param boards that build for other platforms; null when such a board asks for this, not a user */
+    /** @param boards runs builds for other platforms; null if the caller is another node rather than a user */
     KitBuild(
             Engine engine,
             @Nullable BoardBuilds boards,
@@ -160,7 +160,7 @@ final class KitBuild implements Exports.Build {
         return "[internal] load build definition from " + options.dockerfileName();
     }
 
-    /** Does something that a cancel interrupts; what goes wrong is thrown as the client is to hear it. */
+    /** Runs work that a cancellation interrupts, and converts failures to gRPC errors for the client. */
     private <T> T working(StatusFeed.Work<T> work) {
         worker = Thread.currentThread();
         try {
@@ -181,7 +181,7 @@ final class KitBuild implements Exports.Build {
             case BuildException e -> Failures.of(e, options.dockerfileName(), dockerfileText);
             case EngineException e -> Failures.of(e.text());
             case InterruptedException _ -> Failures.of(Failures.CANCELED);
-            // As another board or build says it.
+            // Already converted by a remote or linked build.
             case StatusRuntimeException e -> e;
             default -> Failures.of(String.valueOf(cause.getMessage()));
         };
@@ -223,7 +223,7 @@ final class KitBuild implements Exports.Build {
             // Images may bring programs of their own.
             able = boards.able(plan.programs().keySet());
             if (able.isEmpty()) {
-                Emulation.require(plan, "no other node that builds has it: let one join the cluster");
+                Emulation.require(plan, "no other build node supports it: add such a node to the cluster");
             }
         }
         return new Part(platform, plan, able);
@@ -263,7 +263,7 @@ final class KitBuild implements Exports.Build {
         return Base64.getUrlEncoder().encodeToString(Json.write(login));
     }
 
-    /** Builds what was planned; the result tells how it went. */
+    /** Runs the planned build and completes the result. */
     synchronized void build() {
         try {
             end(parts.isEmpty() ? Map.of() : working(this::export), null);
@@ -271,7 +271,7 @@ final class KitBuild implements Exports.Build {
             end(Map.of(), e);
         } finally {
             if (!result.isDone()) {
-                end(Map.of(), Failures.of("the build ended by a fault of the engine, which its log names"));
+                end(Map.of(), Failures.of("build failed with an internal error: see the daemon log"));
             }
         }
     }
@@ -293,7 +293,7 @@ final class KitBuild implements Exports.Build {
         return answer;
     }
 
-    /** Does the steps ahead of time for another build, whose bench keeps the files. */
+    /** Runs the steps early for a linked build, whose workspace then holds the files. */
     synchronized Builder.Built lend(String platform, Workbench other) {
 
         for (int i = 0; i < parts.size(); i++) {
@@ -306,7 +306,7 @@ final class KitBuild implements Exports.Build {
             }
         }
         throw new BuildException(
-                "this target is not built for " + platform + ": give both the same platforms", Lines.NONE);
+                "linked target is not built for " + platform + ": set the same platforms on both targets", Lines.NONE);
     }
 
     /** Does the steps, once. */
@@ -333,13 +333,13 @@ final class KitBuild implements Exports.Build {
         return made;
     }
 
-    /** Builds on this board. */
+    /** Runs a plan on this node. */
     @FunctionalInterface
     private interface Here {
         Builder.Built build(Plan plan) throws InterruptedException;
     }
 
-    /** Does what is for this board, one after the other, and beside it what other boards do. */
+    /** Builds the local platforms sequentially, in parallel with the remote ones. */
     private List<Builder.Built> makeAll(List<Part> all, Here here, Workbench begun) throws Exception {
         // The hash of a plan would walk each stage once for every way that leads to it.
         Map<Part, Builder.Built> built = Collections.synchronizedMap(new IdentityHashMap<>());
@@ -376,14 +376,14 @@ final class KitBuild implements Exports.Build {
             } catch (ExecutionException e) {
                 throw e.getCause() instanceof Exception cause ? cause : e;
             } finally {
-                // When one has failed, the others are given up.
+                // The first failure cancels the others.
                 workers.shutdownNow();
             }
         }
         return all.stream().map(built::get).toList();
     }
 
-    /** Ends the build; what it used is gone before the client hears of it. */
+    /** Finishes the build. Its resources are released before the client is notified. */
     synchronized void end(Map<String, String> answer, @Nullable StatusRuntimeException failure) {
         Workbench begun = bench;
         bench = null;
@@ -394,8 +394,8 @@ final class KitBuild implements Exports.Build {
                 given.close();
             }
         } catch (IOException | EngineException | StatusRuntimeException e) {
-            // As on a full disk; the client must hear of the end all the same.
-            LOG.warn("something of a build is left until the next start: {}", e.getMessage());
+            // For example on a full disk. The client must still be notified.
+            LOG.warn("build: failed to clean up, will retry at the next daemon start: {}", e.getMessage());
         }
 
         if (failure == null) {
@@ -403,7 +403,7 @@ final class KitBuild implements Exports.Build {
         } else {
             result.completeExceptionally(failure);
         }
-        // Last, so that whoever followed the build finds it in the history.
+        // Last, so that subscribers find the build in the history.
         feed.end();
     }
 

@@ -15,7 +15,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The builds that are under way, by the names that clients gave them. Calls about one may come before it. */
+/**
+ * The running builds, by client-assigned reference. A call that refers to a build may arrive before the build starts.
+ */
 final class KitBuilds {
     private static final long PATIENCE_SECONDS = 5;
 
@@ -25,7 +27,7 @@ final class KitBuilds {
     private final @Nullable BoardBuilds boards;
     private final Map<String, CompletableFuture<KitBuild>> byReference = new ConcurrentHashMap<>();
 
-    /** @param boards null when other boards ask, not users */
+    /** @param boards null if the callers are other nodes rather than users */
     KitBuilds(Engine engine, KitSessions sessions, @Nullable BoardBuilds boards) {
         this.boards = boards;
         this.engine = engine;
@@ -41,11 +43,11 @@ final class KitBuilds {
     /**
      * Begins a build.
      *
-     * @param client hears the answer or the failure, when the history has it
+     * @param client receives the response or the failure, after it is recorded in the history
      */
     KitBuild begin(SolveRequest request, BiConsumer<Map<String, String>, Throwable> client) {
         KitBuild build = new KitBuild(engine, boards, request, sessions.of(request.getSession()));
-        // What is built for another board is in that one's history.
+        // A build for another node is recorded in that node's history.
         boolean recorded = boards != null && !request.getInternal();
         BuildRecord record = BuildRecords.begun(request, Instant.now());
         if (recorded) {

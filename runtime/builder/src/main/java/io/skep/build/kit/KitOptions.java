@@ -20,15 +20,16 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The flags of a client's command line, as BuildKit's protocol names them. */
+/** The frontend options of a build: the client's command-line flags under their BuildKit names. */
 record KitOptions(Map<String, String> options) {
     static final String BUILD_ARGUMENT = "build-arg:";
     static final String LABEL = "label:";
     static final String CONTEXT = "context:";
+    static final String SOURCE_DATE_EPOCH = "source-date-epoch";
     private static final String REQUEST = "requestid";
     private static final String HOST_NETWORK = "network.host";
 
-    /** Skep's own; as an option it reaches the other boards that build. */
+    /** Specific to Skep. As a frontend option it is passed on to remote build nodes. */
     private static final String NO_HOST_NETWORK = "skep.no-host-network";
 
     /** Returns the same with what a user has not allowed. */
@@ -44,11 +45,11 @@ record KitOptions(Map<String, String> options) {
     KitOptions dated(List<Exporter> exporters) {
         Map<String, String> all = new LinkedHashMap<>(options);
         for (Exporter each : exporters) {
-            String date = each.getAttrsOrDefault(Exports.DATE, "");
+            String date = each.getAttrsOrDefault(SOURCE_DATE_EPOCH, "");
             String other = date.isEmpty() ? null : all.put(BUILD_ARGUMENT + "SOURCE_DATE_EPOCH", date);
             if (other != null && !other.equals(date)) {
-                throw EngineException.invalid(Exports.DATE + "=" + date + " conflicts with SOURCE_DATE_EPOCH=" + other
-                        + ": a build has one date");
+                throw EngineException.invalid(SOURCE_DATE_EPOCH + "=" + date + " conflicts with SOURCE_DATE_EPOCH="
+                        + other + ": use the same value for both");
             }
         }
         return new KitOptions(all);
@@ -95,7 +96,7 @@ record KitOptions(Map<String, String> options) {
     /** Refuses by name what Skep cannot do. */
     void requireKnown() {
         if (isCheck() && !text(REQUEST).equals(CheckResult.REQUEST)) {
-            throw EngineException.invalid("the request " + text(REQUEST) + " is not there: use --check");
+            throw EngineException.invalid("frontend request " + text(REQUEST) + " is not supported: only --check is");
         }
         String syntax = text(BUILD_ARGUMENT + "BUILDKIT_SYNTAX");
         if (!syntax.isEmpty()) {

@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The clients that offer something to builds, by the names they gave themselves; a build may be asked for before. */
+/** The client sessions, by client-assigned ID. A build may start before its session connects. */
 final class KitSessions {
     private static final int SESSIONS_MAX = 1000;
     private static final long PATIENCE_SECONDS = 5;
@@ -18,7 +18,7 @@ final class KitSessions {
     /** Returns a session that is there or will be. */
     CompletableFuture<ClientSession> of(String id) {
         if (byId.size() > SESSIONS_MAX) {
-            throw new IllegalStateException("more than " + SESSIONS_MAX + " sessions of builds");
+            throw new IllegalStateException("too many build sessions: the limit is " + SESSIONS_MAX);
         }
         return byId.computeIfAbsent(id, each -> new CompletableFuture<>());
     }

@@ -17,9 +17,9 @@ import java.util.Set;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * How the layers of an output are compressed.
+ * The layer compression settings of an output.
  *
- * @param force whether the layers of base images are converted too
+ * @param force whether the layers of base images are recompressed too
  */
 record LayerCompression(Compression type, OptionalInt level, boolean force) {
     private static final String TYPE = "compression";
@@ -128,7 +128,10 @@ record LayerCompression(Compression type, OptionalInt level, boolean force) {
         }
     }
 
-    /** Compressors finish their output only when they are closed; the upload below must stay open. */
+    /**
+     * Ignores {@code close()}: compressors finish their output only when closed, but the underlying upload must stay
+     * open.
+     */
     private static final class KeptOpen extends FilterOutputStream {
         KeptOpen(OutputStream out) {
             super(out);

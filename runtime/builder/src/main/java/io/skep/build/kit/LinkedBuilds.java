@@ -16,11 +16,11 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The results of other builds that one build begins with or copies from: {@code target:NAME} of bake,
- * {@code service:NAME} of compose.
+ * Resolves the results of other builds that a build uses as a base or copy source: {@code target:NAME} in Bake,
+ * {@code service:NAME} in Compose.
  *
- * <p>Clients carry the definition of one build's result to the other without looking into it, so it holds nothing but
- * the name of that build. They keep that build open until the other is planned.
+ * <p>Clients pass the definition of a result between builds without inspecting it, so it contains only the build
+ * reference. They keep the providing build open until the dependent one is planned.
  */
 final class LinkedBuilds {
     private static final String SCHEME = "skep://";
@@ -50,7 +50,7 @@ final class LinkedBuilds {
                 .build();
     }
 
-    /** Has the other build do its steps, and keeps its files on this one's bench. */
+    /** Runs the other build's steps and holds its files in this build's workspace. */
     BaseImage find(String input, String platform, Workbench bench) throws InterruptedException {
         Builder.Built built = builds.await(reference(input)).lend(platform, bench);
         String id = Digests.of(Json.write(built.document()));
@@ -70,7 +70,8 @@ final class LinkedBuilds {
         } catch (InvalidProtocolBufferException e) {
             // Then it is none of Skep's.
         }
-        throw new BuildException("this target is not built on the same node: push its image and name that", Lines.NONE);
+        throw new BuildException(
+                "linked target is built on another node: push its image and reference that instead", Lines.NONE);
     }
 
     /** Returns the files of an image if another build made it. */

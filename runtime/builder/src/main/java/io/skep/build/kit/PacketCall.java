@@ -14,8 +14,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transfer of files that is read by waiting. Up to {@value #AHEAD} packets are taken ahead: asked for one by one,
- * each would cost two changes of thread, which is more than a small file does.
+ * A blocking view of a file sync call. It prefetches up to {@value #AHEAD} packets, because requesting each one
+ * separately costs two thread switches, which is more than transferring a small file.
  */
 final class PacketCall implements FileReceiver.Sender, AutoCloseable {
     private static final int AHEAD = 128;
@@ -71,6 +71,6 @@ final class PacketCall implements FileReceiver.Sender, AutoCloseable {
 
     @Override
     public void close() {
-        call.cancel("the transfer is over", null);
+        call.cancel("transfer finished", null);
     }
 }

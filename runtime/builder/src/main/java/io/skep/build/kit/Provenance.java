@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The SLSA provenance of the build for one platform, as an in-toto statement in the layout of BuildKit's. */
+/** The SLSA provenance of the build for one platform, as an in-toto statement in BuildKit's format. */
 final class Provenance {
     static final String ATTEST = "attest:";
     private static final String OPTION = ATTEST + "provenance";
@@ -37,12 +37,12 @@ final class Provenance {
             Set.of("type", "mode", "version", "builder-id", "inline-only", "reproducible", "disabled", "filename");
 
     /**
-     * What {@code --provenance} asks for.
+     * The options of {@code --provenance}.
      *
-     * @param max whether build arguments, labels, secret ids and the Dockerfile are included
+     * @param max whether build arguments, labels, secret IDs and the Dockerfile are included
      * @param v1 SLSA 1.0 instead of 0.2
      * @param inlineOnly whether it is attached only to an image that is pushed or has an index anyway
-     * @param fileName in an output of files
+     * @param fileName the file name in local and tar outputs
      */
     record Request(
             boolean max, boolean v1, boolean inlineOnly, boolean reproducible, String builderId, String fileName) {
@@ -52,8 +52,8 @@ final class Provenance {
                 if (name.startsWith(ATTEST)
                         && !name.equals(OPTION)
                         && !parse(value).flag("disabled", false)) {
-                    throw EngineException.invalid("the attestation " + name.substring(ATTEST.length())
-                            + " is not there: Skep writes only provenance; build without it");
+                    throw EngineException.invalid("attestation " + name.substring(ATTEST.length())
+                            + " is not supported: Skep generates only provenance; build without it");
                 }
             });
             String text = build.options().getOrDefault(OPTION, NOT_REQUESTED);
@@ -94,7 +94,7 @@ final class Provenance {
         }
     }
 
-    /** The run of the builder, which all platforms share. */
+    /** The build invocation, shared by all platforms. */
     record Invocation(String id, KitOptions options, String dockerfile, Instant started, Instant finished) {}
 
     private final Request request;

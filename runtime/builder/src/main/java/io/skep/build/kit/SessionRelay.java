@@ -27,11 +27,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client of a build as another board sees it: what that board asks is passed on to the client and back, as fast as
- * either takes it, and nothing of it is kept here.
+ * Proxies the session calls of a remote build node to the client, with flow control in both directions. Nothing is
+ * stored on this node.
  *
- * <p>Two things are answered here: the archive that the client was given on its standard input, which it gives once
- * only; and what became of the build, which is for this board.
+ * <p>Two calls are handled locally: the upload of a context from standard input, which the client sends only once, and
+ * the export of the result, which is addressed to this node.
  */
 final class SessionRelay implements AutoCloseable {
     private static final int MESSAGE_BYTES_MAX = 16 << 20;
@@ -43,13 +43,13 @@ final class SessionRelay implements AutoCloseable {
     private final LocalAddress address = new LocalAddress("skep-build-relay-" + System.identityHashCode(this));
     private final Server server;
 
-    /** Hears that the other board has made an image. */
+    /** Receives the image that the remote node has built. */
     @FunctionalInterface
     interface Made {
         /**
          * Takes the image over.
          *
-         * @param taken is to be run when the board need not keep it any more
+         * @param taken releases the image on the remote node
          */
         void image(String descriptor, Runnable taken);
     }
@@ -88,7 +88,7 @@ final class SessionRelay implements AutoCloseable {
                 .build();
     }
 
-    /** Messages whose contents do not matter here. */
+    /** Passes messages through as opaque bytes. */
     private enum Bytes implements MethodDescriptor.Marshaller<byte[]> {
         MARSHALLER;
 
@@ -124,7 +124,7 @@ final class SessionRelay implements AutoCloseable {
         return joint.fromBoard;
     }
 
-    /** Sends the file again that the client gave. */
+    /** Replays the context that the client uploaded. */
     private static final class UploadReader extends ServerCall.Listener<byte[]> {
         private final ServerCall<byte[], byte[]> board;
         private final Path file;
@@ -143,7 +143,9 @@ final class SessionRelay implements AutoCloseable {
                 board.sendHeaders(new Metadata());
                 onReady();
             } catch (IOException e) {
-                board.close(Status.UNKNOWN.withDescription(e.toString()), new Metadata());
+                board.close(
+                        Status.UNKNOWN.withDescription("failed to read uploaded context: " + e.getMessage()),
+                        new Metadata());
             }
         }
 
@@ -164,7 +166,9 @@ final class SessionRelay implements AutoCloseable {
                             .toByteArray());
                 }
             } catch (IOException e) {
-                board.close(Status.UNKNOWN.withDescription(e.toString()), new Metadata());
+                board.close(
+                        Status.UNKNOWN.withDescription("failed to read uploaded context: " + e.getMessage()),
+                        new Metadata());
             }
         }
 
@@ -182,7 +186,7 @@ final class SessionRelay implements AutoCloseable {
         }
     }
 
-    /** One call from both sides; the next message is asked for when the receiver takes more. */
+    /** One proxied call. The next message is requested only when its receiver is ready. */
     private static final class Joint {
         private final ServerCall<byte[], byte[]> board;
         private final ClientCall<byte[], byte[]> client;
@@ -231,7 +235,7 @@ final class SessionRelay implements AutoCloseable {
 
             @Override
             public void onCancel() {
-                client.cancel("the other board hung up", null);
+                client.cancel("remote build node canceled the call", null);
             }
 
             @Override

@@ -5,8 +5,8 @@ import io.grpc.stub.StreamObserver;
 import io.skep.buildkit.control.SessionBytes;
 
 /**
- * The session that bake and compose open for a folder that several targets have in common. Each build gets its files
- * through its own session, so this one is only greeted: a client prints an error otherwise.
+ * The session that Bake and Compose open for a directory shared by several targets. Each build transfers files over its
+ * own session, so this one only completes the HTTP/2 handshake, without which the client prints an error.
  */
 final class SharedSession implements StreamObserver<SessionBytes> {
     /** HTTP/2's preface, and a frame of settings without any. */

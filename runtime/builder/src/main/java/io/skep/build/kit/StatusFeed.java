@@ -24,14 +24,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients see of a build: its steps, and what their programs write.
+ * Streams the progress of a build to clients: its steps and their output.
  *
- * <p>Whoever comes late is told the {@link Transcript}. Of what one step writes {@value #LOG_BYTES_MAX} bytes are told.
+ * <p>Late subscribers first receive the {@link Transcript}. The output of each step is limited to
+ * {@value #LOG_BYTES_MAX} bytes.
  */
 final class StatusFeed implements Progress {
     private static final int LOG_BYTES_MAX = 2 << 20;
 
-    /** Of another board's steps only the titles are known; a variable may stand for the kind of a mount. */
+    /** Only the titles of remote steps are known, and the mount type may be a variable. */
     private static final Pattern MOUNTS_SECRET = Pattern.compile("(?i)type=\\W*(secret|\\$)");
 
     private static final String CLIPPED = "\n[output clipped, log limit 2MiB reached]\n";
@@ -46,13 +47,13 @@ final class StatusFeed implements Progress {
 
     private boolean ended;
 
-    /** Something that is done beside the steps of the Dockerfile. */
+    /** An operation that is shown as progress but is not a Dockerfile step. */
     @FunctionalInterface
     interface Work<T> {
         T make() throws Exception;
     }
 
-    /** Tells an observer all that was and will be. */
+    /** Sends all past and future progress to an observer. */
     synchronized void follow(StreamObserver<StatusResponse> observer) {
         told.all().forEach(observer::onNext);
         if (ended) {
@@ -78,7 +79,7 @@ final class StatusFeed implements Progress {
         told.withhold(vertex);
     }
 
-    /** Returns what was told and may be kept. */
+    /** Returns the progress that may be persisted. */
     synchronized List<StatusResponse> withoutSecrets() {
         return told.withoutSecrets();
     }
@@ -117,9 +118,9 @@ final class StatusFeed implements Progress {
     }
 
     /**
-     * Tells what another board tells of a build for one platform.
+     * Forwards the progress of a remote build for one platform.
      *
-     * @param board the board, as another one may do the same steps again
+     * @param board the node name, which keeps steps apart if another node repeats them
      */
     void pass(StatusResponse there, String platform, String board) {
         StatusResponse.Builder here = StatusResponse.newBuilder();
@@ -139,7 +140,7 @@ final class StatusFeed implements Progress {
         tell(here.build());
     }
 
-    /** Returns what stands for a step in all that is told of it. */
+    /** Returns the vertex digest that identifies a step in progress messages. */
     private String digest(Step step) {
         return digest(step.label().title() + step.label().lines());
     }

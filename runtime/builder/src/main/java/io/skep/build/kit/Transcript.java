@@ -15,8 +15,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * What was told of a build, for whoever comes late and for the history. Of the output of its programs the last
- * {@value #OUTPUT_BYTES_MAX} bytes are held. For one thread at a time.
+ * The progress messages of a build, retained for late subscribers and the build history. Only the last
+ * {@value #OUTPUT_BYTES_MAX} bytes of step output are kept. Not thread-safe.
  */
 final class Transcript {
     private static final int OUTPUT_BYTES_MAX = 1 << 20;

@@ -13,7 +13,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tag;
 
-/** What holds for any text. */
+/** Properties of the Dockerfile parser that hold for any input. */
 @Tag("parser")
 final class DockerfilePropertiesTest {
     private static final String SEED = "4711";

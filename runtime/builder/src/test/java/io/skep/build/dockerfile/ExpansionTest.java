@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What becomes of variables, quotes and escapes. */
+/** Tests the expansion of variables, quotes and escapes. */
 final class ExpansionTest {
     private static final Map<String, String> VARIABLES =
             Map.of("a", "value", "e", "", "p", "/usr/lib/x.tar.gz", "s", "x y", "q", "\"");

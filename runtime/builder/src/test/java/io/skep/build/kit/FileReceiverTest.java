@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The copy of a client's folder, from transfer to transfer. */
+/** Tests the cached copy of a client directory across transfers. */
 class FileReceiverTest {
     private static final Stat FOLDER = stat("d", GoMode.FOLDER | 0755).build();
     private static final Stat FILE = stat("d/f", 0644).setSize(3).build();
@@ -97,7 +97,7 @@ class FileReceiverTest {
     void aFolderCannotBecomeALink(@TempDir Path outside) {
         Stat link = stat("d", GoMode.LINK).setLinkname(outside.toString()).build();
 
-        assertThatThrownBy(() -> receive(FOLDER, link, FILE)).hasMessage("the client names a file twice: d");
+        assertThatThrownBy(() -> receive(FOLDER, link, FILE)).hasMessage("client sent a duplicate path: d");
         assertThat(outside).isEmptyDirectory();
     }
 
@@ -105,7 +105,7 @@ class FileReceiverTest {
     @ValueSource(strings = {"", "..", "../x", "/x", "d/..", "d/../x", "d//x", "l/x", "x\0"})
     void noNameLeadsElsewhere(String name) {
         assertThatThrownBy(() -> receive(FOLDER, LINK, stat(name, 0644).build()))
-                .hasMessageStartingWith("the client names a file");
+                .hasMessageMatching("client sent (an invalid path|a path before its parent directory): .*");
         assertThat(copy).isEmptyDirectory();
     }
 }

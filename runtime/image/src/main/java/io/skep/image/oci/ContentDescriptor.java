@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What names a content: its kind, digest and size (OCI image specification, descriptor).
+ * An OCI content descriptor: the media type, digest and size of a blob.
  *
- * @param size bytes
- * @param platform of the image behind it, where an index says so
+ * @param size in bytes
+ * @param platform the platform of the referenced image, if an index declares it
  */
 public record ContentDescriptor(
         String mediaType, String digest, long size, Map<String, String> annotations, Optional<Platform> platform) {
@@ -31,12 +31,11 @@ public record ContentDescriptor(
     static ContentDescriptor of(Json json) throws IOException {
         String digest = json.text("digest");
         if (!Reference.isDigest(digest)) {
-            throw new IOException(
-                    "digest \"" + digest + "\" is not of the kind sha256, the only one that is understood");
+            throw new IOException("invalid digest \"" + digest + "\": only sha256 is supported");
         }
         long size = json.number("size");
         if (size < 0) {
-            throw new IOException("content " + digest + " is said to have a size of " + size + " bytes");
+            throw new IOException("invalid size " + size + " in descriptor of " + digest);
         }
         return new ContentDescriptor(
                 json.text("mediaType"),

@@ -9,10 +9,10 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
 /**
- * What a user shows a registry, as the docker command line sends it in {@code X-Registry-Auth}.
+ * Registry credentials, as the Docker CLI sends them in {@code X-Registry-Auth}.
  *
- * @param identityToken taken for a password at the registry's token server
- * @param registryToken shown to the registry as it is
+ * @param identityToken a refresh token, sent to the token server instead of a password
+ * @param registryToken a bearer token, sent to the registry unchanged
  */
 public record Credentials(String username, String password, String identityToken, String registryToken) {
     public static final Credentials NONE = new Credentials("", "", "", "");
@@ -30,7 +30,7 @@ public record Credentials(String username, String password, String identityToken
             return NONE;
         }
         if (header.length() > HEADER_LENGTH_MAX) {
-            throw new IOException("invalid X-Registry-Auth header: it is too long");
+            throw new IOException("invalid X-Registry-Auth header: value is too long");
         }
         byte[] text;
         try {
@@ -91,7 +91,7 @@ public record Credentials(String username, String password, String identityToken
                 + Base64.getEncoder().encodeToString((username + ":" + password).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Tells nothing, as it may come into a log. */
+    /** Omits all values, because the result may be logged. */
     @Override
     public String toString() {
         return "Credentials[…]";

@@ -19,8 +19,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proxies on the way to registries: {@code HTTP_PROXY}, {@code HTTPS_PROXY} and {@code NO_PROXY}, with
- * {@code user:password@} where a proxy wants to know who asks.
+ * Selects the HTTP proxy for registry connections from {@code HTTP_PROXY}, {@code HTTPS_PROXY} and {@code NO_PROXY}.
+ * Proxy credentials are given as {@code user:password@} in the URL.
  */
 final class HttpProxies {
     static {
@@ -41,7 +41,7 @@ final class HttpProxies {
         this.variables = Map.copyOf(variables);
     }
 
-    /** Shows itself to one proxy, once for each connection, and to nobody else. */
+    /** Authenticates to one proxy, once per connection, and never to an origin server. */
     private static final class Guest extends Authenticator {
         private final String user;
         private final String password;
@@ -131,11 +131,11 @@ final class HttpProxies {
             address = URI.create(text.contains("://") ? text : "http://" + text);
         } catch (IllegalArgumentException e) {
             throw new IOException(
-                    "the proxy of " + name + " cannot be used: http://USER:PASSWORD@HOST:PORT is wanted, with"
-                            + " characters such as @, / and # of a password written as %40, %2F and %23");
+                    "invalid proxy URL in " + name + ": expected http://USER:PASSWORD@HOST:PORT; percent-encode"
+                            + " characters such as @, / and # in the password (%40, %2F, %23)");
         }
         if (!"http".equalsIgnoreCase(address.getScheme()) || address.getHost() == null) {
-            throw new IOException("the proxy of " + name + " cannot be used: only http://HOST:PORT is supported");
+            throw new IOException("invalid proxy URL in " + name + ": only http://HOST:PORT is supported");
         }
         return address;
     }

@@ -7,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The configuration of an image (OCI image configuration, with Docker's additions).
+ * An OCI image configuration, with Docker's extensions.
  *
- * @param created as it was written, empty when unknown
- * @param diffIds digests of the layers without compression, lowest first
+ * @param created the timestamp as written; empty if unknown
+ * @param diffIds the digests of the uncompressed layers, from the bottom up
  */
 public record ImageConfig(
         Platform platform,
@@ -24,9 +24,9 @@ public record ImageConfig(
     public static final int BYTES_MAX = 8 << 20;
 
     /**
-     * One step of how the image was made.
+     * An entry of the image history.
      *
-     * @param empty whether it made no layer
+     * @param empty whether the entry has no layer
      */
     public record History(String created, String createdBy, String author, String comment, boolean empty) {}
 
@@ -40,12 +40,12 @@ public record ImageConfig(
         Json json = Json.parse(text);
         Json root = json.object("rootfs");
         if (root.has("type") && !root.text("type").equals("layers")) {
-            throw new IOException("the image's root file system is of the unknown type " + root.text("type"));
+            throw new IOException("unsupported rootfs type \"" + root.text("type") + "\" in image configuration");
         }
         List<String> diffIds = root.texts("diff_ids");
         for (String diffId : diffIds) {
             if (!Reference.isDigest(diffId)) {
-                throw new IOException("the image names a layer by \"" + diffId + "\", which is no digest of sha256");
+                throw new IOException("invalid layer diff ID \"" + diffId + "\": expected a sha256 digest");
             }
         }
         List<History> history = new ArrayList<>();

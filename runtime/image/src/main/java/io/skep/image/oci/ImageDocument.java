@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What a name in a registry stands for: one image, or an index of images for several platforms. */
+/** An image manifest, or an index of manifests for several platforms. */
 public sealed interface ImageDocument {
     /** Far more than any has; registries refuse larger ones too. */
     int BYTES_MAX = 4 << 20;
@@ -29,7 +29,7 @@ public sealed interface ImageDocument {
         };
     }
 
-    /** One image: its configuration, and its layers from the lowest up. */
+    /** An image manifest: the configuration, and the layers from the bottom up. */
     record Manifest(ContentDescriptor config, List<ContentDescriptor> layers) implements ImageDocument {
         public Manifest {
             layers = List.copyOf(layers);
@@ -57,7 +57,7 @@ public sealed interface ImageDocument {
         }
     }
 
-    /** Images for several platforms. */
+    /** An image index (manifest list). */
     record Index(List<ContentDescriptor> manifests) implements ImageDocument {
         public Index {
             manifests = List.copyOf(manifests);
@@ -78,17 +78,17 @@ public sealed interface ImageDocument {
     static ImageDocument parse(String mediaType, byte[] text) throws IOException {
         Json json = Json.parse(text);
         if (json.number("schemaVersion") != 2) {
-            throw new IOException("the manifest has schema version " + json.number("schemaVersion")
-                    + "; only version 2 and OCI are supported: push the image again with a newer tool");
+            throw new IOException("unsupported manifest schema version " + json.number("schemaVersion")
+                    + ": only version 2 and OCI are supported; push the image again with a newer tool");
         }
         String own = json.text("mediaType");
         String kind = own.isEmpty() ? mediaType : own;
         if (!own.isEmpty() && isKnown(mediaType) && !own.equals(mediaType)) {
-            throw new IOException("the manifest calls itself " + own + ", but was sent as " + mediaType);
+            throw new IOException("manifest media type " + own + " does not match content type " + mediaType);
         }
         // One document must not be read as two different things.
         if (json.has("manifests") && (json.has("layers") || json.has("config"))) {
-            throw new IOException("the manifest is both an index and an image");
+            throw new IOException("invalid manifest: it has the fields of both an index and an image");
         }
         if (MediaTypes.isIndex(kind) || (!isKnown(kind) && json.has("manifests"))) {
             return new Index(descriptors(json, "manifests", INDEX_MAX));
@@ -101,17 +101,17 @@ public sealed interface ImageDocument {
 
     private static Manifest manifest(Json json) throws IOException {
         if (!json.has("config")) {
-            throw new IOException("the manifest names no configuration");
+            throw new IOException("invalid manifest: config is missing");
         }
         ContentDescriptor config = ContentDescriptor.of(json.object("config"));
         if (!MediaTypes.isConfig(config.mediaType())) {
-            throw new IOException("Encountered remote \"" + config.mediaType()
-                    + "\"(unknown) when fetching: this is no image of a container");
+            throw new IOException(
+                    "Encountered remote \"" + config.mediaType() + "\"(unknown) when fetching: not a container image");
         }
         List<ContentDescriptor> layers = descriptors(json, "layers", LAYERS_MAX);
         for (ContentDescriptor layer : layers) {
             if (!MediaTypes.isLayer(layer.mediaType())) {
-                throw new IOException("layer " + layer.digest() + " is of the unsupported kind " + layer.mediaType());
+                throw new IOException("layer " + layer.digest() + ": unsupported media type " + layer.mediaType());
             }
         }
         return new Manifest(config, layers);
@@ -124,8 +124,7 @@ public sealed interface ImageDocument {
     private static List<ContentDescriptor> descriptors(Json json, String name, int max) throws IOException {
         List<Json> objects = json.objects(name);
         if (objects.size() > max) {
-            throw new IOException(
-                    "the manifest has " + objects.size() + " " + name + ", at most " + max + " are taken");
+            throw new IOException("manifest has " + objects.size() + " " + name + ": the limit is " + max);
         }
         List<ContentDescriptor> descriptors = new ArrayList<>();
         for (Json object : objects) {

@@ -13,8 +13,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object of JSON that came from outside: what is absent or null reads as empty, what is of another type is refused
- * by name.
+ * A JSON object from an untrusted source. Absent and null fields read as empty values, and a field of the wrong type is
+ * rejected with an error that names it.
  */
 public final class Json {
     private static final JsonStream STREAM =
@@ -70,7 +70,7 @@ public final class Json {
         if (value instanceof List) {
             return (List<@Nullable Object>) value;
         }
-        throw mismatch(name, "a list");
+        throw mismatch(name, "an array");
     }
 
     private static String asText(String name, @Nullable Object value) throws IOException {
@@ -80,7 +80,7 @@ public final class Json {
         if (value instanceof String text) {
             return text;
         }
-        throw mismatch(name, "a text");
+        throw mismatch(name, "a string");
     }
 
     private static IOException mismatch(String name, String wanted) {
@@ -107,7 +107,7 @@ public final class Json {
             try {
                 return number.longValueExact();
             } catch (ArithmeticException e) {
-                throw mismatch(name, "a whole number of 64 bits");
+                throw mismatch(name, "a 64-bit integer");
             }
         }
         throw mismatch(name, "a number");
@@ -122,7 +122,7 @@ public final class Json {
         if (value instanceof Boolean flag) {
             return flag;
         }
-        throw mismatch(name, "true or false");
+        throw mismatch(name, "a boolean");
     }
 
     /** Returns an object, an empty one when it is absent. */

@@ -10,12 +10,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What an image runs on (OCI image index, platform).
+ * An OCI platform: the operating system and architecture that an image runs on.
  *
- * <p>The usual spellings are made one: {@code aarch64} is {@code arm64}, whose variant {@code v8} is implied;
- * {@code arm} without variant is {@code v7}; {@code amd64} without variant is {@code v1}.
+ * <p>Common aliases are normalized: {@code aarch64} is {@code arm64}, with the implied variant {@code v8}; {@code arm}
+ * defaults to {@code v7} and {@code amd64} to {@code v1}.
  *
- * @param version of the operating system, empty for any
+ * @param version the operating system version; empty for any
  */
 public record Platform(String os, String architecture, String variant, String version, List<String> features) {
     private static final Pattern COMPONENT = Pattern.compile("[A-Za-z0-9_.-]+");

@@ -11,8 +11,8 @@ import java.time.Duration;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * Makes {@code HttpsURLConnection} connect to an address that is reachable. It connects the plain socket that it gets
- * from here, and then has TLS layered over it with the host name of the URL.
+ * Makes {@code HttpsURLConnection} connect to a reachable address of a host. The JDK connects the plain socket from
+ * this factory and then layers TLS over it, with the host name of the URL.
  */
 final class ReachableSockets extends SSLSocketFactory {
     private final SSLSocketFactory tls;

@@ -3,12 +3,12 @@ package io.skep.image.oci;
 import java.util.regex.Pattern;
 
 /**
- * The name of an image: where it is kept, what it is called there, and which one is meant.
+ * An image reference: registry, repository, and tag or digest.
  *
- * @param domain host and port of the registry
- * @param path of the repository in it
- * @param tag empty when none is given
- * @param digest such as {@code sha256:…}; empty when none is given
+ * @param domain the host and port of the registry
+ * @param path the repository path within the registry
+ * @param tag empty if absent
+ * @param digest such as {@code sha256:…}; empty if absent
  */
 public record Reference(String domain, String path, String tag, String digest) {
     /** Names without a domain belong to Docker's own registry. */
@@ -27,7 +27,7 @@ public record Reference(String domain, String path, String tag, String digest) {
     /**
      * Reads a name as people write it.
      *
-     * @throws IllegalArgumentException with Docker's words when it is none
+     * @throws IllegalArgumentException with Docker's error message if it is invalid
      */
     public static Reference parse(String text) {
         if (HEXADECIMAL_ID.matcher(text).matches()) {
@@ -133,7 +133,7 @@ public record Reference(String domain, String path, String tag, String digest) {
                 : path;
     }
 
-    /** Returns the whole name, which tells apart all that are not the same; a digest outweighs a tag. */
+    /** Returns the fully qualified reference. A digest takes precedence over a tag. */
     public String canonical() {
         return repository() + suffix();
     }

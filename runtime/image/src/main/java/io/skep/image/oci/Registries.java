@@ -19,13 +19,13 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to registries: which servers are asked for a repository, in which order, and how they are trusted.
+ * The registry client: selects the endpoints for a repository, their order, and their TLS trust.
  *
- * <p>This is a client of our own, on the HTTP client that is oldest in the JDK. Measured with the flags of a board, one
- * request costs 2 MB with it, 18 MB with {@code java.net.http}, and 21 MB and 24 MB of jars with the ORAS SDK, which
- * builds on the latter; neither of the two knows a time limit for a body that stops coming, and the SDK does not take
- * up a download again where it broke off, takes mirrors and passwords from the files of other programs of the machine,
- * and tells no progress. containerd's own transfer service does not exist in 1.6.
+ * <p>It is hand-written on {@code HttpURLConnection}. Measured with the JVM flags for single-board computers, one
+ * request costs 2 MB of memory with it, 18 MB with {@code java.net.http}, and 21 MB plus 24 MB of jars with the ORAS
+ * SDK, which builds on the latter. Neither alternative has a timeout for a stalled response body. The SDK also cannot
+ * resume downloads, reads mirrors and passwords from other programs' configuration files, and reports no progress.
+ * containerd 1.6 has no transfer service.
  */
 public final class Registries {
     /**
@@ -51,11 +51,11 @@ public final class Registries {
     private record HostSockets(SSLSocketFactory tls, SSLSocketFactory reachable) {}
 
     /**
-     * A server that is asked.
+     * A registry or mirror endpoint.
      *
-     * @param base URL up to {@code /v2/}, without it
-     * @param anyCertificate whether it need not prove who it is
-     * @param mirror whether it holds copies only
+     * @param base the URL up to, but excluding, {@code /v2/}
+     * @param anyCertificate whether TLS verification is skipped
+     * @param mirror whether it is a mirror
      */
     record Endpoint(URI base, boolean anyCertificate, boolean mirror) {
         String authority() {

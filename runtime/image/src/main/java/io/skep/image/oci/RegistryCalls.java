@@ -29,12 +29,12 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests to the servers of a registry, for one user: what each server wants to know of who asks, tokens,
- * redirections, and further attempts.
+ * Sends HTTP requests to a registry for one set of credentials, handling authentication challenges, tokens, redirects
+ * and retries.
  *
- * <p>A password goes only to the server that the repository belongs to and to the token server that this one names;
- * whatever other server an answer names is asked without it. Any request may be answered with a challenge, whatever
- * {@code /v2/} said; that of another server is answered with an anonymous token.
+ * <p>A password is sent only to the repository's own registry and to the token server that it names, never to any other
+ * server that a response points to. Any request may receive a challenge, regardless of the response to {@code /v2/}. A
+ * challenge from another server is answered with an anonymous token.
  */
 final class RegistryCalls {
     private static final int REDIRECTIONS_MAX = 10;
@@ -42,7 +42,7 @@ final class RegistryCalls {
     private static final int TOKEN_SECONDS_MIN = 60;
     private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
 
-    /** Who is told to wait for longer is told so, and comes back by himself. */
+    /** A longer Retry-After fails the request, and the user retries later. */
     private static final Duration ASKED_PAUSE_MAX = Duration.ofMinutes(2);
 
     /** A server may check and move all of a large layer after its last byte. */
@@ -67,17 +67,17 @@ final class RegistryCalls {
 
     private record Token(String text, long untilNanos) {}
 
-    /** Writes the bytes of a request, also several times. */
+    /** Writes a request body. May be called more than once. */
     @FunctionalInterface
     interface Source {
         void writeTo(OutputStream out) throws IOException;
     }
 
     /**
-     * What is asked of a server.
+     * An HTTP request to a registry.
      *
-     * @param scope what has to be allowed beside the purpose of the whole; may be empty
-     * @param secret whether the body is for this server alone
+     * @param scope a token scope needed in addition to the repository's; may be empty
+     * @param secret whether the body must not be redirected to another server
      */
     record Ask(
             String method,
@@ -92,7 +92,7 @@ final class RegistryCalls {
         }
     }
 
-    /** What may be done again. */
+    /** A retryable operation. */
     @FunctionalInterface
     interface Attempt<T> {
         T make(int number) throws IOException, InterruptedException;
@@ -139,8 +139,7 @@ final class RegistryCalls {
                         ? refusal
                         : new RegistryException(
                                 Kind.INVALID,
-                                "Get \"" + uri + "\": unexpected status " + status
-                                        + ": this is no registry of version 2");
+                                "Get \"" + uri + "\": unexpected status " + status + ": not a v2 registry");
             } catch (RegistryException e) {
                 throw e;
             } catch (IOException e) {
@@ -155,14 +154,14 @@ final class RegistryCalls {
         if (e instanceof UnknownHostException) {
             return "lookup " + message + ": no such host";
         }
-        return message == null ? e.getClass().getSimpleName() : message;
+        return message == null ? "connection failed" : message;
     }
 
     /**
      * Does something until it does not fail for a reason that may pass, as often as the settings say; at a mirror once,
      * as there is another server.
      *
-     * @param waiting is told how long it will be until the next attempt
+     * @param waiting receives the delay before each retry
      */
     <T> T persistent(Endpoint endpoint, Consumer<Duration> waiting, Attempt<T> attempt)
             throws IOException, InterruptedException {
@@ -203,8 +202,9 @@ final class RegistryCalls {
                         ? refusal
                         : new RegistryException(
                                 Kind.DENIED,
-                                refusal.getMessage() + ": the registry " + endpoint.authority() + " sends to "
-                                        + connection.getURL().getAuthority() + ", which is not shown its password");
+                                refusal.getMessage() + ": registry " + endpoint.authority() + " redirected to "
+                                        + connection.getURL().getAuthority()
+                                        + ", and credentials are not forwarded to other hosts");
             }
             return connection;
         } catch (RegistryException e) {
@@ -308,14 +308,16 @@ final class RegistryCalls {
             if (location.isEmpty()
                     || next.getAuthority() == null
                     || (RegistryHeaders.isDowngrade(uri, next) && !endpoint.anyCertificate())) {
-                throw new RegistryException(Kind.INVALID, "the registry sends elsewhere, to \"" + location + "\"");
+                throw new RegistryException(
+                        Kind.INVALID, "registry redirected to an invalid or insecure location \"" + location + "\"");
             }
             if (ask.secret() && !RegistryHeaders.isSameServer(uri, next)) {
-                throw new RegistryException(Kind.DENIED, "the token server sends elsewhere, to \"" + location + "\"");
+                throw new RegistryException(
+                        Kind.DENIED, "refusing to follow token server redirect to another host: \"" + location + "\"");
             }
             uri = next;
         }
-        throw new RegistryException(Kind.INVALID, "the registry sends elsewhere too often");
+        throw new RegistryException(Kind.INVALID, "stopped after " + REDIRECTIONS_MAX + " registry redirects");
     }
 
     private HttpURLConnection open(Endpoint endpoint, URI uri, boolean storing) throws IOException {
@@ -361,7 +363,7 @@ final class RegistryCalls {
         }
     }
 
-    /** Tells failures of the server from those of what is sent to it. */
+    /** Distinguishes failures of the connection from failures to read the request body. */
     private static final class Sending extends FilterOutputStream {
         private static final class Failure extends IOException {
             private final IOException failure;
@@ -417,7 +419,7 @@ final class RegistryCalls {
             default ->
                 throw new RegistryException(
                         Kind.DENIED,
-                        "the registry " + endpoint.authority() + " wants authentication of the unknown kind "
+                        "registry " + endpoint.authority() + " requires unsupported authentication scheme "
                                 + challenge.scheme());
         };
     }
@@ -453,7 +455,7 @@ final class RegistryCalls {
     private static String tokenOf(Json answer) throws IOException {
         String text = answer.text("token").isEmpty() ? answer.text("access_token") : answer.text("token");
         if (text.isEmpty()) {
-            throw new RegistryException(Kind.DENIED, "the token server gave no token");
+            throw new RegistryException(Kind.DENIED, "token server response contains no token");
         }
         return text;
     }
@@ -469,8 +471,7 @@ final class RegistryCalls {
         String realm = challenge.parameters().getOrDefault("realm", "");
         String service = challenge.parameters().getOrDefault("service", "");
         if (!realm.startsWith("https://") && !(realm.startsWith("http://") && endpoint.anyCertificate())) {
-            throw new RegistryException(
-                    Kind.DENIED, "the registry names a token server that is not safe: \"" + realm + "\"");
+            throw new RegistryException(Kind.DENIED, "insecure token server URL \"" + realm + "\": expected https");
         }
         HttpURLConnection connection;
         if (shown.identityToken().isEmpty()) {
@@ -555,7 +556,7 @@ final class RegistryCalls {
             text = "received unexpected HTTP status: " + status + " " + phrase(connection);
         }
         if (status == HttpURLConnection.HTTP_PROXY_AUTH) {
-            text = "the proxy on the way to the registry wants a user and a password: they belong into its address, as"
+            text = "proxy authentication required: add the credentials to the proxy URL, as in"
                     + " http://USER:PASSWORD@HOST:PORT";
         }
         Kind kind = switch (status) {
@@ -575,7 +576,7 @@ final class RegistryCalls {
         if (wanted != null && kind == Kind.UNAVAILABLE) {
             pause = RegistryHeaders.pause(wanted, Instant.now());
             if (pause.compareTo(ASKED_PAUSE_MAX) > 0) {
-                text += "; it wants to be asked again in " + pause.toSeconds() + " seconds";
+                text += "; retry after " + pause.toSeconds() + " seconds";
             }
         }
         return new RegistryException(kind, text, status, pause);

@@ -8,14 +8,13 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a registry has to know of a manifest, which need not be that of an image: signatures, charts and caches are kept
- * as well.
+ * A manifest as a registry sees it. It need not describe an image: signatures, charts and caches are stored too.
  *
- * @param mediaType what it is
- * @param blobs what it is made of
- * @param manifests those it lists, when it is an index
- * @param subject digest of the manifest that it says something of; empty when it stands for itself
- * @param artifactType what it says
+ * @param mediaType the media type of the manifest
+ * @param blobs the referenced blobs
+ * @param manifests the referenced manifests, if it is an index
+ * @param subject the digest of the manifest that it refers to; empty for none
+ * @param artifactType the type of the artifact
  */
 public record RegistryDocument(
         String mediaType,
@@ -42,18 +41,18 @@ public record RegistryDocument(
         Json json = Json.parse(text);
         if (json.number("schemaVersion") != 2) {
             throw new IOException(
-                    "the manifest has schema version " + json.number("schemaVersion") + "; only 2 is taken");
+                    "unsupported manifest schema version " + json.number("schemaVersion") + ": expected 2");
         }
         String own = json.text("mediaType");
         if (!own.isEmpty() && !sentAs.isEmpty() && !own.equals(sentAs)) {
-            throw new IOException("the manifest calls itself " + own + ", but was sent as " + sentAs);
+            throw new IOException("manifest media type " + own + " does not match content type " + sentAs);
         }
         String mediaType = own.isEmpty() ? sentAs : own;
         if (mediaType.isEmpty()) {
             mediaType = json.has("manifests") ? MediaTypes.OCI_INDEX : MediaTypes.OCI_MANIFEST;
         }
         if (!MediaTypes.DOCUMENTS.contains(mediaType)) {
-            throw new IOException("manifests of the kind \"" + mediaType + "\" are not taken");
+            throw new IOException("unsupported manifest media type \"" + mediaType + "\"");
         }
         List<ContentDescriptor> blobs = new ArrayList<>();
         List<ContentDescriptor> manifests = new ArrayList<>();
@@ -68,7 +67,7 @@ public record RegistryDocument(
             }
         } else {
             if (!json.has("config")) {
-                throw new IOException("the manifest names no configuration");
+                throw new IOException("invalid manifest: config is missing");
             }
             ContentDescriptor config = ContentDescriptor.of(json.object("config"));
             blobs.add(config);
@@ -90,8 +89,7 @@ public record RegistryDocument(
     private static void add(Json json, String name, List<ContentDescriptor> into) throws IOException {
         List<Json> objects = json.objects(name);
         if (objects.size() > PARTS_MAX) {
-            throw new IOException(
-                    "the manifest has " + objects.size() + " " + name + ", at most " + PARTS_MAX + " are taken");
+            throw new IOException("manifest has " + objects.size() + " " + name + ": the limit is " + PARTS_MAX);
         }
         for (Json object : objects) {
             // What may not be passed on has other places that it comes from.

@@ -3,9 +3,9 @@ package io.skep.image.oci;
 import java.io.IOException;
 import java.time.Duration;
 
-/** What a registry refuses, or why it cannot be asked. */
+/** An error response from a registry, or a failure to reach it. */
 public final class RegistryException extends IOException {
-    /** What kind of refusal it is. */
+    /** The category of the error. */
     public enum Kind {
         NOT_FOUND,
         DENIED,

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads what registries write into the headers of their answers; a header of more than 16 KiB is refused. */
+/** Parses the response headers of registries. Headers larger than 16 KiB are rejected. */
 final class RegistryHeaders {
     static final int LENGTH_MAX = 1 << 14;
 
@@ -24,15 +24,15 @@ final class RegistryHeaders {
     private static final Pattern WORD =
             Pattern.compile("([^\\s,=\"]++)(?:\\s*+=\\s*+(?:\"((?:[^\"\\\\]|\\\\.)*+)\"?|([^\\s,\"]*+)))?+");
 
-    /** Begins anew only where an address does, so that no text makes it slow. */
+    /** Backtracks only to the start of a URL, so no input makes it slow. */
     private static final Pattern NEXT_PAGE = Pattern.compile("<([^<>]++)>\\s*+;\\s*+rel=\"?next");
 
     private static final Pattern SECONDS = Pattern.compile("[0-9]{1,9}");
 
-    /** The ways of showing who asks that are known here, the most wanted first. */
+    /** The supported authentication schemes, in order of preference. */
     private static final List<String> SCHEMES = List.of("bearer", "basic");
 
-    /** How a server wants to be shown who asks; the scheme is empty when it does not want to know. */
+    /** A {@code WWW-Authenticate} challenge. The scheme is empty if the server requires no authentication. */
     record Challenge(String scheme, Map<String, String> parameters) {
         static final Challenge NONE = new Challenge("", Map.of());
     }
@@ -62,8 +62,7 @@ final class RegistryHeaders {
     static String checked(String name, String value) throws RegistryException {
         if (value.length() > LENGTH_MAX) {
             throw new RegistryException(
-                    Kind.INVALID,
-                    "the registry sends a header " + name + " of more than " + LENGTH_MAX + " characters");
+                    Kind.INVALID, "registry response header " + name + " is longer than " + LENGTH_MAX + " characters");
         }
         return value;
     }
@@ -126,7 +125,7 @@ final class RegistryHeaders {
         try {
             return base.resolve(address);
         } catch (IllegalArgumentException e) {
-            throw new RegistryException(Kind.INVALID, "the registry names \"" + address + "\", which is no address", e);
+            throw new RegistryException(Kind.INVALID, "invalid URL \"" + address + "\" in registry response", e);
         }
     }
 

@@ -6,18 +6,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How registries are reached.
+ * The settings of the registry client.
  *
- * @param mirrors URLs of registries that are asked first for what belongs to Docker's own one
- * @param insecure {@code host:port} or networks such as {@code 10.0.0.0/8} of registries that may have any certificate
- *     or none; those of this machine always may
- * @param certificates a folder with a folder for each {@code host:port}, in which {@code *.crt} are its authorities
- * @param proxies {@code HTTP_PROXY}, {@code HTTPS_PROXY} and {@code NO_PROXY}, before those of the environment
- * @param downloadsMax layers of one image that are fetched at the same time
- * @param uploadsMax layers of one image that are sent at the same time
- * @param attemptsMax how often a transfer is begun before it is given up
- * @param retryPause before the second attempt; each further pause is twice as long
- * @param silenceMax how long a registry may say nothing
+ * @param mirrors URLs of Docker Hub mirrors, which are tried first
+ * @param insecure registries that may use an untrusted certificate or plain HTTP, as {@code host:port} or subnets such
+ *     as {@code 10.0.0.0/8}; loopback registries always may
+ * @param certificates a directory with one subdirectory per {@code host:port}, whose {@code *.crt} files are CA
+ *     certificates
+ * @param proxies {@code HTTP_PROXY}, {@code HTTPS_PROXY} and {@code NO_PROXY}, overriding the environment
+ * @param downloadsMax the maximum concurrent layer downloads per image
+ * @param uploadsMax the maximum concurrent layer uploads per image
+ * @param attemptsMax the maximum attempts per transfer
+ * @param retryPause the delay before the second attempt, which doubles for each further one
+ * @param silenceMax the read timeout
  */
 public record RegistrySettings(
         List<String> mirrors,

@@ -29,8 +29,9 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Whom registries are trusted by, and what they are shown: in a folder for each {@code host:port}, {@code *.crt} are
- * authorities beside those of the machine, and {@code NAME.cert} with {@code NAME.key} a certificate of this client.
+ * Loads the TLS configuration of registries from one directory per {@code host:port}. {@code *.crt} files are CA
+ * certificates, trusted in addition to the host's; {@code NAME.cert} and {@code NAME.key} are a client certificate and
+ * its key.
  */
 final class RegistryTrust {
     private static final char[] NO_PASSWORD = new char[0];
@@ -71,7 +72,7 @@ final class RegistryTrust {
                     null);
             return Optional.of(context.getSocketFactory());
         } catch (GeneralSecurityException e) {
-            throw new IOException("the certificates of the registry cannot be used: " + e.getMessage(), e);
+            throw new IOException("failed to configure TLS for registry: " + e.getMessage(), e);
         }
     }
 
@@ -105,14 +106,14 @@ final class RegistryTrust {
                         }
                     }
                     default -> {
-                        // Notes of whoever put the others there.
+                        // Other files are ignored.
                     }
                 }
             }
         } catch (CredentialException e) {
             throw new IOException(e.getMessage(), e);
         } catch (CertificateException e) {
-            throw new IOException("the certificates in " + folder + " cannot be read: " + e.getMessage(), e);
+            throw new IOException("failed to read certificates in " + folder + ": " + e.getMessage(), e);
         }
     }
 
@@ -136,7 +137,7 @@ final class RegistryTrust {
         return store;
     }
 
-    /** Takes every certificate: for registries that the user named as insecure. */
+    /** Accepts any certificate, for registries configured as insecure. */
     private static final class AnyCertificate extends X509ExtendedTrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}

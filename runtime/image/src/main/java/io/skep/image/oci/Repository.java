@@ -24,14 +24,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One repository in a registry (OCI distribution specification), for one user and one purpose.
+ * A client for one registry repository (OCI distribution specification), bound to one set of credentials and one token
+ * scope.
  *
- * <p>The first server that answers for the repository is asked for all the rest; mirrors come first, and when one has
- * not what is asked of it the next is tried. Requests that fail for reasons that may pass are made again, as often as
- * the settings say. A password goes only to the server that the repository belongs to and to the token server that this
- * one names; it does not follow redirections.
+ * <p>Mirrors are tried first, and the next endpoint is tried if a mirror lacks the content. The first endpoint that
+ * serves the repository receives all later requests. Transient failures are retried up to the configured limit. A
+ * password is sent only to the repository's own registry and to the token server that it names, and never follows a
+ * redirect.
  *
- * <p>Safe for use by several virtual threads. Interrupting one closes its connection.
+ * <p>Thread-safe. Interrupting a virtual thread closes its connection.
  */
 public final class Repository {
     /** Far more than any repository has; each tag costs a hundred bytes here. */
@@ -49,7 +50,7 @@ public final class Repository {
     /** Whether the registry itself, not only a mirror, has answered a ping. */
     private volatile boolean reached;
 
-    /** A document as the registry has it. */
+    /** A manifest or index, byte for byte as the registry serves it. */
     public record Document(ContentDescriptor descriptor, ByteString bytes) {
         /** Reads it. */
         public ImageDocument read() throws IOException {
@@ -58,9 +59,9 @@ public final class Repository {
     }
 
     /**
-     * A content that is being read.
+     * A blob download in progress.
      *
-     * @param offset of the first byte that comes; 0 when the registry cannot begin elsewhere
+     * @param offset the offset of the first byte; 0 if the registry does not support ranges
      */
     public record Download(InputStream in, long offset) implements AutoCloseable {
         @Override
@@ -69,7 +70,7 @@ public final class Repository {
         }
     }
 
-    /** Writes the bytes of an upload, also several times. */
+    /** Writes the contents of an upload. May be called more than once. */
     @FunctionalInterface
     public interface Source {
         void writeTo(OutputStream out) throws IOException;
@@ -107,17 +108,17 @@ public final class Repository {
             if (bytes.length > ImageDocument.BYTES_MAX) {
                 throw new RegistryException(
                         Kind.INVALID,
-                        "the manifest of " + name.familiar() + " is larger than " + ImageDocument.BYTES_MAX + " bytes");
+                        "manifest of " + name.familiar() + " is larger than " + ImageDocument.BYTES_MAX + " bytes");
             }
             String digest = digest(bytes);
             String announced = RegistryHeaders.value(connection, "Docker-Content-Digest");
             if (Reference.isDigest(version) && !digest.equals(version)) {
                 throw new RegistryException(
-                        Kind.INVALID, "manifest verification failed for digest " + version + ": it has " + digest);
+                        Kind.INVALID, "manifest verification failed for digest " + version + ": got " + digest);
             }
             if (Reference.isDigest(announced) && !digest.equals(announced)) {
                 throw new RegistryException(
-                        Kind.INVALID, "manifest verification failed for digest " + announced + ": it has " + digest);
+                        Kind.INVALID, "manifest verification failed for digest " + announced + ": got " + digest);
             }
             return new Document(
                     new ContentDescriptor(mediaType(connection), digest, bytes.length), ByteString.copyFrom(bytes));
@@ -128,7 +129,7 @@ public final class Repository {
         return RegistryDocument.withoutParameters(RegistryHeaders.value(connection, "Content-Type"));
     }
 
-    /** What a registry says of a manifest without sending it. */
+    /** The media type and digest of a manifest, from a HEAD request. */
     public record Head(String mediaType, String digest) {}
 
     /**
@@ -196,7 +197,8 @@ public final class Repository {
             Set<URI> pages = new HashSet<>();
             while (pages.size() < TAG_PAGES_MAX) {
                 if (!pages.add(page)) {
-                    throw new RegistryException(Kind.INVALID, "the registry's list of tags goes round in a circle");
+                    throw new RegistryException(
+                            Kind.INVALID, "failed to list tags: registry pagination links form a loop");
                 }
                 HttpURLConnection connection = calls.retried(endpoint, Ask.of("GET", page, Map.of()));
                 byte[] text;
@@ -218,8 +220,8 @@ public final class Repository {
             }
             throw new RegistryException(
                     Kind.INVALID,
-                    "the registry lists more than " + TAGS_MAX + " tags of " + name.familiarRepository()
-                            + ": pull those that are needed by their names");
+                    "repository " + name.familiarRepository() + " has more than " + TAGS_MAX
+                            + " tags: pull the tags you need by name");
         });
     }
 
@@ -244,7 +246,7 @@ public final class Repository {
      * Sends a content, unless the registry can take it from another of its repositories.
      *
      * @param other path of a repository that may have it, empty for none known
-     * @param waiting is told how long it will be until the next attempt when one breaks off
+     * @param waiting receives the delay before each retry
      * @return whether it was taken from there
      */
     public boolean upload(String digest, long size, String other, Source source, Consumer<Duration> waiting)
@@ -293,7 +295,8 @@ public final class Repository {
             return Optional.empty();
         }
         if (location.isEmpty()) {
-            throw new RegistryException(Kind.INVALID, "the registry names no place for an upload");
+            throw new RegistryException(
+                    Kind.INVALID, "failed to start blob upload: registry response has no Location header");
         }
         return Optional.of(RegistryHeaders.follow(URI.create(answer.getURL().toString()), location));
     }
@@ -320,7 +323,7 @@ public final class Repository {
         return anywhere(calls::login);
     }
 
-    /** What is done with one server. */
+    /** An operation on one endpoint. */
     @FunctionalInterface
     private interface Step<T> {
         T with(Endpoint endpoint) throws IOException, InterruptedException;
@@ -354,7 +357,7 @@ public final class Repository {
                 failure = e;
             }
         }
-        throw failure == null ? new IOException("there is no server for " + name.domain()) : failure;
+        throw failure == null ? new IOException("no registry endpoint for " + name.domain()) : failure;
     }
 
     private URI uri(Endpoint endpoint, String rest) {

@@ -1,4 +1,4 @@
-/** Images as the rest of the world knows them: names, platforms, documents, and the registries that hold them. */
+/** The OCI image formats: references, platforms, descriptors, manifests and configurations. */
 @NullMarked
 package io.skep.image.oci;
 

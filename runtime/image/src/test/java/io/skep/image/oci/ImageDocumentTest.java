@@ -43,10 +43,10 @@ final class ImageDocumentTest {
             value = {
                 "{}|schema version 0",
                 "{\"schemaVersion\":1}|schema version 1",
-                "{\"schemaVersion\":2,\"mediaType\":\"application/vnd.oci.image.index.v1+json\"}|calls itself",
+                "{\"schemaVersion\":2,\"mediaType\":\"application/vnd.oci.image.index.v1+json\"}|does not match content type",
                 "{\"schemaVersion\":2,\"manifests\":[],\"layers\":[]}|both an index and an image",
-                "{\"schemaVersion\":2}|names no configuration",
-                "{\"schemaVersion\":2,\"config\":{\"digest\":\"sha512:1\"}}|is not of the kind sha256",
+                "{\"schemaVersion\":2}|config is missing",
+                "{\"schemaVersion\":2,\"config\":{\"digest\":\"sha512:1\"}}|only sha256 is supported",
                 "{\"schemaVersion\":2,\"config\":7}|config is not an object",
                 "[]|not an object",
                 "nonsense|invalid JSON"

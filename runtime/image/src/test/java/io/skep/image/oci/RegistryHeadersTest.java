@@ -71,7 +71,7 @@ final class RegistryHeadersTest {
     void anAddressThatIsNoneIsRefused() {
         assertThatThrownBy(() -> RegistryHeaders.follow(PAGE, "a b"))
                 .isInstanceOf(RegistryException.class)
-                .hasMessage("the registry names \"a b\", which is no address");
+                .hasMessage("invalid URL \"a b\" in registry response");
     }
 
     @Example
@@ -81,7 +81,7 @@ final class RegistryHeadersTest {
             Assertions.assertTimeout(Duration.ofSeconds(60), () -> reads(header));
         }
         assertThatThrownBy(() -> RegistryHeaders.checked("Link", "a".repeat(RegistryHeaders.LENGTH_MAX + 1)))
-                .hasMessage("the registry sends a header Link of more than 16384 characters");
+                .hasMessage("registry response header Link is longer than 16384 characters");
     }
 
     @Provide
@@ -125,7 +125,7 @@ final class RegistryHeadersTest {
                             PAGE, RegistryHeaders.nextPage(header).orElse(header)))
                     .isNotNull();
         } catch (RegistryException e) {
-            assertThat(e).hasMessageEndingWith("which is no address");
+            assertThat(e).hasMessageStartingWith("invalid URL ").hasMessageEndingWith(" in registry response");
         }
     }
 }

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** A server that wants to see a certificate, at the end of a proxy that wants a password. */
+/** Tests a registry that requires a client certificate, behind a proxy that requires a password. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
 final class RegistryTrustTest {
@@ -243,10 +243,10 @@ final class RegistryTrustTest {
         assertThat(proxies("bee:p%40ss@" + at).open(uri).getResponseCode()).isEqualTo(200);
         assertThat(proxies(at).open(uri).getResponseCode()).isEqualTo(407);
         assertThatThrownBy(() -> proxies("http://bee:p#ss%@" + at).open(uri))
-                .hasMessageContaining("the proxy of HTTP_PROXY cannot be used")
+                .hasMessageContaining("invalid proxy URL in HTTP_PROXY")
                 .hasMessageNotContaining("ss%");
         assertThatThrownBy(() -> proxies("socks5://" + at).open(uri))
-                .hasMessage("the proxy of HTTP_PROXY cannot be used: only http://HOST:PORT is supported");
+                .hasMessage("invalid proxy URL in HTTP_PROXY: only http://HOST:PORT is supported");
     }
 
     @Test

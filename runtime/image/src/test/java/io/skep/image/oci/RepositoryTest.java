@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What registries do on a bad day, or behind proxies and stores of other hosts. */
+/** Tests registries that fail, or that sit behind proxies and redirect to external blob storage. */
 @Timeout(60)
 final class RepositoryTest {
     private static final String DIGEST = "sha256:" + "ab".repeat(32);
@@ -204,8 +204,8 @@ final class RepositoryTest {
         server.on(MANIFEST, with(307, "", "Location: " + elsewhere + "/manifest"));
         other.on("PUT /manifest", with(401, "", "WWW-Authenticate: Basic realm=wasp"));
         assertThatThrownBy(() -> repository().send("1", "text/plain", new byte[1]))
-                .hasMessage("received unexpected HTTP status: 401 Unauthorized: the registry " + server.address
-                        + " sends to " + other.address + ", which is not shown its password");
+                .hasMessage("received unexpected HTTP status: 401 Unauthorized: registry " + server.address
+                        + " redirected to " + other.address + ", and credentials are not forwarded to other hosts");
         assertThat(server.requests)
                 .filteredOn(each -> !each.startsWith("GET /v2/ ") && !each.equals("GET /v2/"))
                 .allMatch(each -> each.endsWith(BASIC));
@@ -267,7 +267,7 @@ final class RepositoryTest {
         assertThat(upload(10, "")).isFalse();
         assertThat(pauses).containsExactly(Duration.ofSeconds(1));
         server.on("PUT " + UPLOAD, with(429, "", "Retry-After: 3600"));
-        assertThatThrownBy(() -> upload(10, "")).hasMessageEndingWith("; it wants to be asked again in 3600 seconds");
+        assertThatThrownBy(() -> upload(10, "")).hasMessageEndingWith("; retry after 3600 seconds");
         assertThat(pauses).hasSize(1);
         server.on("GET /v2/", with(503, ""), with(200, ""));
         assertThat(repository().has(DIGEST)).isFalse();
@@ -283,11 +283,12 @@ final class RepositoryTest {
         server.on("GET " + list + "?n=3", with(200, "{\"tags\":[" + page + "]}"));
         assertThat(repository().tags()).hasSize(12_000);
         server.on("GET " + list + "?n=3", with(200, "{\"tags\":[" + page + "]}", "Link: <" + list + ">; rel=\"next\""));
-        assertThatThrownBy(() -> repository().tags()).hasMessage("the registry's list of tags goes round in a circle");
+        assertThatThrownBy(() -> repository().tags())
+                .hasMessage("failed to list tags: registry pagination links form a loop");
         server.on("GET " + list, with(200, " ".repeat((32 << 20) + 1)));
         assertThatThrownBy(() -> repository().tags())
-                .hasMessage("the registry lists more than 1000000 tags of " + server.address
-                        + "/hive/bee: pull those that are needed by their names");
+                .hasMessage("repository " + server.address
+                        + "/hive/bee has more than 1000000 tags: pull the tags you need by name");
     }
 
     @Test
@@ -297,7 +298,8 @@ final class RepositoryTest {
         String wax =
                 Base64.getUrlEncoder().encodeToString("{\"identitytoken\":\"wax\"}".getBytes(StandardCharsets.UTF_8));
         Repository repository = repository(Duration.ofSeconds(20), Credentials.parse(wax));
-        assertThatThrownBy(repository::tags).hasMessageStartingWith("the token server sends elsewhere, to ");
+        assertThatThrownBy(repository::tags)
+                .hasMessageStartingWith("refusing to follow token server redirect to another host: ");
         assertThat(other.requests).isEmpty();
     }
 }

@@ -13,7 +13,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** A registry that answers what a test wants, for what a real one does only on a bad day; else it has nothing. */
+/**
+ * A fake registry with scripted responses, for failures that a real one produces only rarely. Unscripted content is not
+ * found.
+ */
 final class ScriptedServer implements AutoCloseable {
     /** Answers one request. */
     @FunctionalInterface

@@ -1,0 +1,5 @@
+/** BuildKit client sessions: file sync, SSH agent forwarding, secrets, and the client's content stores. */
+@NullMarked
+package io.skep.builder.buildkit.session;
+
+import org.jspecify.annotations.NullMarked;

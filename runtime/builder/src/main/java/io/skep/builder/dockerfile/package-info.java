@@ -1,0 +1,5 @@
+/** Parses and lints Dockerfiles as BuildKit does. It performs no I/O and knows nothing of the engine or images. */
+@NullMarked
+package io.skep.builder.dockerfile;
+
+import org.jspecify.annotations.NullMarked;

@@ -9,7 +9,6 @@ import io.netty.util.AttributeKey;
 import io.skep.certs.ClientIdentity;
 import io.skep.control.access.RegistryAddresses;
 import io.skep.control.access.Rights;
-import io.skep.wire.Access;
 import io.skep.wire.ApiCaller;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -34,6 +33,10 @@ final class Admission {
     private static final AttributeKey<Boolean> ROOT = AttributeKey.valueOf("skep-api-root");
 
     private static final AttributeKey<ApiCaller> CALLER = AttributeKey.valueOf("skep-api-caller");
+
+    /** The permissions under which the latest request of a connection was authorized. */
+    private static final AttributeKey<Rights> AUTHORIZED = AttributeKey.valueOf("skep-api-authorized");
+
     private static final int ROUTERS_MAX = 64;
 
     private final SwarmNode node;
@@ -172,7 +175,7 @@ final class Admission {
         if (caller == null) {
             return local;
         }
-        Rights rights = Rights.of(node.access(), caller);
+        Rights rights = recordPermissions(channel, caller);
         if (rights.isRevoked()) {
             throw new ApiException(403, "the certificate of " + rights.who() + " was revoked: ask for a new one");
         }
@@ -211,14 +214,37 @@ final class Admission {
         return ApiCaller.getDefaultInstance();
     }
 
-    /** Ends a connection, with all that streams over it, when its caller may do less or other things than before. */
-    static void endIfChanged(Channel channel, Access before, Access after) {
+    /**
+     * Records the caller's current permissions on the connection. A connection serves one request at a time, so this
+     * never replaces the record of a running stream.
+     */
+    private Rights recordPermissions(Channel channel, ApiCaller caller) {
+        Rights current = Rights.of(node.access(), caller);
+        Rights recorded;
+        do {
+            recorded = current;
+            channel.attr(AUTHORIZED).set(recorded);
+            // The check for a rule change between the read and the write has not seen this record.
+            current = Rights.of(node.access(), caller);
+        } while (!current.equals(recorded));
+        return recorded;
+    }
+
+    /**
+     * Closes a connection, and any stream on it, if its caller is not an administrator and no longer has the
+     * permissions under which the connection was authorized.
+     */
+    void closeIfPermissionsChanged(Channel channel) {
+        // The record is read before the rules, so it is never the newer of the two.
+        Rights authorized = channel.attr(AUTHORIZED).get();
         ApiCaller caller = channel.attr(CALLER).get();
-        if (caller == null) {
+        if (authorized == null || caller == null) {
             return;
         }
-        Rights now = Rights.of(after, caller);
-        if (!now.isAdministrator() && !now.equals(Rights.of(before, caller))) {
+        Rights current = Rights.of(node.access(), caller);
+        if (current.isAdministrator()) {
+            var _ = channel.attr(AUTHORIZED).compareAndSet(authorized, current);
+        } else if (!current.equals(authorized)) {
             var _ = channel.close();
         }
     }

@@ -35,7 +35,6 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.skep.engine.Engine;
 import io.skep.manager.ClusterAccess;
-import io.skep.wire.Access;
 import io.skep.wire.Registry;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -82,8 +81,6 @@ public final class ApiServer implements AutoCloseable {
     private final AutoCloseable engineEvents;
     private @Nullable ClusterAccess watched;
     private AutoCloseable watch = () -> {};
-    /** The rules that hold for the open connections; belongs to the event loop. */
-    private Access access;
 
     private final ScopedSockets scoped;
     private final RegistryPort registryPort = new RegistryPort(this::listenForRegistry);
@@ -113,7 +110,6 @@ public final class ApiServer implements AutoCloseable {
     public ApiServer(EngineInfo engine, SwarmNode node, @Nullable Engine containers, AuditLog.Copy auditCopy) {
         this.node = node;
         this.engineEvents = containers == null ? () -> {} : containers.events().listen(events::add);
-        this.access = node.access();
         this.scoped = new ScopedSockets(engine.dataRoot().resolve("sockets"), this::listenFor);
         this.admission = new Admission(
                 node,
@@ -174,7 +170,7 @@ public final class ApiServer implements AutoCloseable {
             events.follow(cluster);
             followAccess(cluster);
             applyAccess();
-            scoped.follow(access);
+            scoped.follow(node.access());
             registryPort.follow(registry(cluster));
             registryKeeper.follow(cluster);
         } catch (RuntimeException e) {
@@ -212,13 +208,9 @@ public final class ApiServer implements AutoCloseable {
                 });
     }
 
+    /** Also runs when the rules look unchanged: they may have been changed and restored since the last run. */
     private void applyAccess() {
-        Access before = access;
-        Access now = node.access();
-        if (!now.equals(before)) {
-            access = now;
-            connections.forEach(connection -> Admission.endIfChanged(connection, before, now));
-        }
+        connections.forEach(admission::closeIfPermissionsChanged);
     }
 
     private Channel listenFor(ListenAddress.Scoped address) throws IOException {

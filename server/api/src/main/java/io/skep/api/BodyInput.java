@@ -104,17 +104,25 @@ final class BodyInput extends InputStream {
         return count;
     }
 
-    /** Reads on to the end, but not for ever: the client gets to read an early answer only when it has sent all. */
-    void drain(long max) {
+    /**
+     * Discards the rest of the body, up to {@code max} bytes. Many clients read a response only after sending it all.
+     *
+     * @return whether the body ended normally, so that the connection can carry another request
+     */
+    boolean drain(long max) {
         byte[] bytes = new byte[1 << 16];
         long left = max;
         try {
-            int count;
-            while (left > 0 && (count = read(bytes, 0, bytes.length)) >= 0) {
+            while (left >= 0) {
+                int count = read(bytes, 0, bytes.length);
+                if (count < 0) {
+                    return true;
+                }
                 left -= count;
             }
-        } catch (IOException e) {
-            // The client is gone; nobody waits for an answer.
+            return false;
+        } catch (IOException _) {
+            return false;
         }
     }
 }

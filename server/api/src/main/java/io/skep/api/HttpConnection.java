@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -80,7 +81,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private long discarded;
     private boolean busy;
     private boolean inputEnded;
-    private boolean stopping;
+    private volatile boolean stopping;
 
     /** Whether all is said, and what still comes is only read so that the client gets to hear it. */
     private boolean lingering;
@@ -210,10 +211,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                     context.channel(), request.method().name(), request.uri(), request.headers(), input);
             LOG.debug("{} {} {}", request.method(), request.uri(), reply.status());
             if (reply instanceof Reply.Streamed streamed) {
-                stream(context, request, streamed, keepAlive);
+                stream(context, request, streamed, keepAlive, input);
             } else {
-                input.drain(DISCARDED_BYTES_MAX);
-                send(context.channel(), request, (Reply.Whole) reply, keepAlive);
+                boolean drained = input.drain(DISCARDED_BYTES_MAX);
+                send(context.channel(), request, (Reply.Whole) reply, keepAlive && drained);
             }
         });
     }
@@ -266,7 +267,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             LOG.debug("{} {} {}", request.method(), request.uri(), reply.status());
             switch (reply) {
                 case Reply.Whole whole -> send(context.channel(), request, whole, keepAlive);
-                case Reply.Streamed streamed -> stream(context, request, streamed, keepAlive);
+                case Reply.Streamed streamed -> stream(context, request, streamed, keepAlive, null);
                 case Reply.Duplex _ -> throw new IllegalStateException("the route takes no connection over");
             }
         });
@@ -342,14 +343,26 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 && !response.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
             response.headers().set(HttpHeaderNames.CONTENT_LENGTH, reply.body().size());
         }
-        if (keepAlive && request.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
+        boolean open = keepAlive && !stopping;
+        if (!open) {
+            response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+        } else if (request.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
             response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE);
         }
-        channel.writeAndFlush(response).addListener((ChannelFutureListener) done -> finish(done.channel(), keepAlive));
+        channel.writeAndFlush(response).addListener((ChannelFutureListener) done -> finish(done.channel(), open));
     }
 
-    /** Runs on the virtual thread of the request. */
-    private void stream(ChannelHandlerContext context, HttpRequest request, Reply.Streamed reply, boolean keepAlive) {
+    /**
+     * Runs on the virtual thread of the request.
+     *
+     * @param input the request body, if it is streamed too
+     */
+    private void stream(
+            ChannelHandlerContext context,
+            HttpRequest request,
+            Reply.Streamed reply,
+            boolean keepAlive,
+            @Nullable BodyInput input) {
         Channel channel = context.channel();
         boolean chunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
         DefaultHttpResponse response =
@@ -359,7 +372,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         reply.headers().forEach((name, value) -> response.headers().set(name, value));
         if (chunked && !response.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
             response.headers().set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
-        } else if (!chunked) {
+        }
+        boolean reusable =
+                chunked && keepAlive && !stopping && !request.method().equals(HttpMethod.HEAD);
+        if (!reusable) {
             response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
         }
         Stream writing = new Stream(channel);
@@ -383,12 +399,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 LOG.error("{} {} failed while it was answered", request.method(), request.uri(), e);
             }
         }
-        boolean open = whole && chunked && keepAlive;
         if (!whole) {
             var _ = channel.close();
         }
-        channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT)
-                .addListener((ChannelFutureListener) done -> finish(done.channel(), open));
+        ChannelFuture written = channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
+        // The headers promised keep-alive, so an unread rest of the request body must not cost the connection.
+        boolean open = whole && reusable && (input == null || input.drain(DISCARDED_BYTES_MAX));
+        written.addListener((ChannelFutureListener) done -> finish(done.channel(), open));
     }
 
     private void common(HttpHeaders headers) {
@@ -399,9 +416,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Runs on the event loop when an answer is written. */
     private void finish(Channel channel, boolean open) {
         stream = null;
-        // Whoever is answered in the middle of a body may not send another request behind it.
-        boolean unread = incoming != null;
-        if (!open || unread || stopping || !channel.isActive() || (inputEnded && waiting.isEmpty())) {
+        if (!open || stopping || !channel.isActive() || (inputEnded && waiting.isEmpty())) {
             var _ = channel.close();
             return;
         }

@@ -42,8 +42,17 @@ final class FakeNode implements SwarmNode {
     /** Rules that this node heard of, while its state is older than they are. */
     volatile @Nullable Access heard;
 
+    /** Runs after the rules were read and before they are returned. */
+    volatile Runnable afterAccessRead = () -> {};
+
     @Override
     public Access access() {
+        Access access = currentAccess();
+        afterAccessRead.run();
+        return access;
+    }
+
+    private Access currentAccess() {
         Access newer = heard;
         if (newer != null) {
             return newer;

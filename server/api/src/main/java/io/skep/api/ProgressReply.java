@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The answer to an action on images: lines of JSON that tell how it gets on.
@@ -20,6 +22,7 @@ import java.util.function.Consumer;
  * any other request; later failures become the last line. A client that leaves ends the action.
  */
 final class ProgressReply {
+    private static final Logger LOG = LoggerFactory.getLogger(ProgressReply.class);
     private static final int QUEUE_MAX = 1024;
     private static final int BAR_LENGTH = 50;
     private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB"};
@@ -62,7 +65,7 @@ final class ProgressReply {
                     last = new Word.Failure(e);
                 } catch (Error e) {
                     // The client must hear of it: it would wait for ever.
-                    words.put(new Word.Failure(new IllegalStateException(e.toString(), e)));
+                    words.put(new Word.Failure(new IllegalStateException(e)));
                     throw e;
                 }
                 words.put(last);
@@ -150,7 +153,10 @@ final class ProgressReply {
         String message = switch (cause) {
             case EngineException refusal -> refusal.text();
             case BuildException failed -> failed.classicText();
-            default -> "internal error: " + cause;
+            default -> {
+                LOG.error("api: image operation failed", cause);
+                yield Refusals.internalError(cause);
+            }
         };
         Map<String, Object> detail = new LinkedHashMap<>();
         if (cause instanceof BuildException failed && failed.exitCode() != 0) {

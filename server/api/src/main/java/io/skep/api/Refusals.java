@@ -9,8 +9,21 @@ final class Refusals {
 
     private Refusals() {}
 
-    static Reply reply(CommandException refusal) {
-        return Reply.error(status(refusal.code()), text(refusal));
+    /** @param path without the API version; only Docker's endpoints have the gRPC prefix in their messages */
+    static Reply reply(CommandException refusal, String path) {
+        boolean plain = path.startsWith("/skep/") || path.startsWith("/v2/");
+        return Reply.error(status(refusal.code()), plain ? refusal.text() : text(refusal));
+    }
+
+    /** Describes an unexpected failure without Java class names. The caller logs the stack trace. */
+    static String internalError(Throwable failure) {
+        Throwable cause = failure;
+        while (cause.getCause() != null && cause.getCause().toString().equals(cause.getMessage())) {
+            cause = cause.getCause();
+        }
+        return cause.getMessage() == null
+                ? "internal error; see the skepd log"
+                : "internal error: " + cause.getMessage();
     }
 
     static Reply reply(EngineException refusal) {

@@ -142,7 +142,7 @@ final class Router {
     Reply failure(String method, String uri, Throwable cause) {
         return switch (cause) {
             case ApiException e -> refusal(e.status(), e);
-            case CommandException e -> Refusals.reply(e);
+            case CommandException e -> Refusals.reply(e, withoutVersion(pathOf(uri)));
             case EngineException e -> Refusals.reply(e);
             case InterruptedException _ -> {
                 Thread.currentThread().interrupt();
@@ -150,7 +150,7 @@ final class Router {
             }
             default -> {
                 LOG.error("{} {} failed", method, pathOf(uri), cause);
-                yield Reply.error(500, "internal error: " + cause);
+                yield Reply.error(500, Refusals.internalError(cause));
             }
         };
     }
@@ -179,8 +179,7 @@ final class Router {
         } catch (IllegalArgumentException e) {
             return null;
         }
-        Matcher versioned = VERSIONED.matcher(path);
-        String bare = versioned.matches() ? versioned.group(2) : path;
+        String bare = withoutVersion(path);
         for (Route route : routesByHead.getOrDefault(head(bare), List.of())) {
             Matcher matcher = route.pattern.matcher(bare);
             if (route.method.equals(method) && matcher.matches()) {
@@ -197,8 +196,7 @@ final class Router {
     /** Returns how the endpoint of a request wants its body. */
     Input input(String method, String uri) {
         String path = pathOf(uri);
-        Matcher versioned = VERSIONED.matcher(path);
-        String bare = versioned.matches() ? versioned.group(2) : path;
+        String bare = withoutVersion(path);
         return routesByHead.getOrDefault(head(bare), List.of()).stream()
                 .filter(route -> route.method.equals(method)
                         && route.pattern.matcher(bare).matches())
@@ -281,6 +279,11 @@ final class Router {
 
     private static Reply pageNotFound() {
         return Reply.error(404, "page not found");
+    }
+
+    private static String withoutVersion(String path) {
+        Matcher versioned = VERSIONED.matcher(path);
+        return versioned.matches() ? versioned.group(2) : path;
     }
 
     private static String pathOf(String uri) {

@@ -73,7 +73,8 @@ class ApiServerTest {
 
             assertThat(talk("GET /info HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"))
                     .startsWith("HTTP/1.1 500")
-                    .contains("io/skep/Gone");
+                    .contains("internal error: io/skep/Gone")
+                    .doesNotContain("NoClassDefFoundError");
             assertThat(log.await("GET /info failed")).contains("at io.skep.api.");
         }
     }

@@ -99,6 +99,11 @@ class GateTest {
 
             assertThat(reply.status()).isEqualTo(status);
             assertThat(body(reply)).isEqualTo("{\"message\":\"rpc error: code = " + name + " desc = no\"}");
+            for (String path : List.of("/skep/access", "/v1.41/skep/why/web", "/skep/registry")) {
+                Reply plain = answer("GET", path);
+                assertThat(plain.status()).as(path).isEqualTo(status);
+                assertThat(body(plain)).as(path).isEqualTo("{\"message\":\"no\"}");
+            }
         }
     }
 

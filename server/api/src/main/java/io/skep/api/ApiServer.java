@@ -180,7 +180,7 @@ public final class ApiServer implements AutoCloseable {
 
     private Registry registry(@Nullable ClusterAccess cluster) {
         if (cluster != null) {
-            return RegistryEndpoints.registry(cluster.local());
+            return RegistryTable.settings(cluster.local());
         }
         RemoteRegistry remote = node.remoteRegistry();
         return remote == null ? Registry.getDefaultInstance() : remote.settings();

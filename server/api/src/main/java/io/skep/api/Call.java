@@ -2,6 +2,7 @@ package io.skep.api;
 
 import com.google.protobuf.ByteString;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.io.InputStream;
 import java.util.LinkedHashMap;
@@ -108,5 +109,11 @@ record Call(
     @Nullable
     String header(String name) {
         return headers.get(name);
+    }
+
+    /** Whether the headers request an upgrade to WebSocket. */
+    static boolean isWebSocket(HttpHeaders request) {
+        return request.containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)
+                && request.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY);
     }
 }

@@ -136,8 +136,8 @@ final class ClusterBoards implements Boards {
 
         @Override
         public void write(byte[] bytes) throws IOException, InterruptedException {
-            for (int from = 0; from < bytes.length; from += ContainerCalls.PIECE_BYTES_MAX) {
-                int length = Math.min(ContainerCalls.PIECE_BYTES_MAX, bytes.length - from);
+            for (int from = 0; from < bytes.length; from += NodeMessages.PIECE_BYTES_MAX) {
+                int length = Math.min(NodeMessages.PIECE_BYTES_MAX, bytes.length - from);
                 messages.write(NodeRequest.newBuilder()
                         .setData(UnsafeByteOperations.unsafeWrap(bytes, from, length))
                         .build());

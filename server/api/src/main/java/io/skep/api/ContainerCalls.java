@@ -25,9 +25,6 @@ import org.slf4j.LoggerFactory;
 public final class ContainerCalls {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerCalls.class);
 
-    /** Larger pieces are parted, so that the heartbeats of the node on the same connection get between them. */
-    static final int PIECE_BYTES_MAX = 64 << 10;
-
     private final Router forManagers = new Router();
     private final EngineGate gate;
 
@@ -158,8 +155,8 @@ public final class ContainerCalls {
         }
 
         private void write(ByteString bytes) throws IOException, InterruptedException {
-            for (int from = 0; from < bytes.size(); from += PIECE_BYTES_MAX) {
-                ByteString piece = bytes.substring(from, Math.min(bytes.size(), from + PIECE_BYTES_MAX));
+            for (int from = 0; from < bytes.size(); from += NodeMessages.PIECE_BYTES_MAX) {
+                ByteString piece = bytes.substring(from, Math.min(bytes.size(), from + NodeMessages.PIECE_BYTES_MAX));
                 write(NodeAnswer.newBuilder().setData(piece).build());
             }
         }

@@ -302,7 +302,7 @@ final class ContainerEndpoints {
 
     /** What a browser can do: its frames are as long as they are, and do not say which stream they are of. */
     private Reply attachWebSocket(Call call) {
-        if (!Duplex.isWebSocket(call.headers())) {
+        if (!Call.isWebSocket(call.headers())) {
             throw new ApiException(400, "not websocket protocol");
         }
         return attach(call, false);

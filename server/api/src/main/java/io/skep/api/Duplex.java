@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -58,7 +57,7 @@ final class Duplex implements DuplexStream {
     @Override
     public void begin(String contentType) {
         boolean upgrade = request.contains(HttpHeaderNames.UPGRADE);
-        boolean webSocket = isWebSocket(request);
+        boolean webSocket = Call.isWebSocket(request);
         StringBuilder head = new StringBuilder(upgrade ? "HTTP/1.1 101 UPGRADED\r\n" : "HTTP/1.1 200 OK\r\n");
         if (webSocket) {
             head.append("Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ")
@@ -88,12 +87,6 @@ final class Duplex implements DuplexStream {
             }
             begun.countDown();
         });
-    }
-
-    /** Whether a client wants to speak WebSocket once the connection is taken over. */
-    static boolean isWebSocket(HttpHeaders request) {
-        return request.containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)
-                && request.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY);
     }
 
     /** Whether a client wants to go on with a fresh connection of HTTP/2. */

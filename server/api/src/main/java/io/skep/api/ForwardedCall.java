@@ -82,7 +82,7 @@ final class ForwardedCall {
 
     /** Sends a body to its end. A node that wants no more says why in its answer. */
     private static void send(InputStream body, NodeMessages<NodeRequest, NodeAnswer> node) {
-        byte[] bytes = new byte[ContainerCalls.PIECE_BYTES_MAX];
+        byte[] bytes = new byte[NodeMessages.PIECE_BYTES_MAX];
         try {
             for (int count = body.read(bytes); count >= 0; count = body.read(bytes)) {
                 node.write(NodeRequest.newBuilder()

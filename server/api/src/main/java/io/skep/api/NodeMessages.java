@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * long as the other end takes or gives nothing.
  */
 final class NodeMessages<S, R> {
+    /** Larger writes are split, so that the node's heartbeats on the same connection are not delayed. */
+    static final int PIECE_BYTES_MAX = 64 << 10;
+
     private final BlockingClientCall<S, R> call;
 
     NodeMessages(BlockingClientCall<S, R> call) {

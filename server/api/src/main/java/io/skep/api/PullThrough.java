@@ -47,7 +47,7 @@ final class PullThrough {
 
     /** Returns the registry outside that a repository holds copies from. Names have no colon, so a port follows "_". */
     static Optional<String> origin(ClusterState state, String repository) {
-        return RegistryEndpoints.registry(state).getPullThroughList().stream()
+        return RegistryTable.settings(state).getPullThroughList().stream()
                 .filter(host -> repository.startsWith(host.replace(':', '_') + "/"))
                 .findFirst();
     }
@@ -101,8 +101,7 @@ final class PullThrough {
                 return Optional.empty();
             }
             // Clients try again after a failure of the server, and do not show its reason.
-            throw new ApiException(
-                    404,
+            throw EngineException.notFound(
                     "the cluster has no copy of " + upstream.name().repository() + ", and its registry gives none: "
                             + (cause == null ? "it does not answer" : cause.getMessage()));
         } finally {

@@ -15,7 +15,6 @@ import io.skep.image.oci.Registries;
 import io.skep.image.oci.RegistryDocument;
 import io.skep.image.oci.Repository;
 import io.skep.store.ClusterState;
-import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import java.io.IOException;
 import java.io.InputStream;
@@ -170,17 +169,11 @@ final class RegistryEndpoints {
 
     private ClusterState state() {
         ClusterState state = newest(gate);
-        if (!registry(state).getEnabled()) {
+        if (!RegistryTable.settings(state).getEnabled()) {
             throw new RefusedException(
                     404, "UNSUPPORTED", "the cluster has no registry: an administrator says \"skep registry up\"");
         }
         return state;
-    }
-
-    static Registry registry(ClusterState state) {
-        return state.cluster() == null
-                ? Registry.getDefaultInstance()
-                : state.cluster().getRegistry();
     }
 
     private String repository(Call call) {

@@ -29,7 +29,7 @@ final class RegistryManagement {
     /** Lists tags, and manifests that have none and belong to nothing. */
     private Reply list(Call call) throws InterruptedException {
         ClusterState state = gate.cluster().read();
-        Registry registry = RegistryEndpoints.registry(state);
+        Registry registry = RegistryTable.settings(state);
         List<Set<String>> held = peers.held();
         List<RegistryImage> images = state.registryImages().values().stream()
                 .filter(image -> !RegistryNames.isDigest(image.getId()))
@@ -66,8 +66,7 @@ final class RegistryManagement {
             RegistryTable.remove(gate, state, image);
             return Reply.json(JsonOut.object(_ -> {}));
         }
-        Registry.Builder settings =
-                RegistryEndpoints.registry(state).toBuilder().setEnabled(in.flag("Enabled"));
+        Registry.Builder settings = RegistryTable.settings(state).toBuilder().setEnabled(in.flag("Enabled"));
         if (in.has("Port")) {
             settings.setPort(in.unsigned32("Port"));
         }

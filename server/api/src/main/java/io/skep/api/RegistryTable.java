@@ -4,6 +4,7 @@ import io.skep.control.access.RegistryNames;
 import io.skep.image.RegistryStore;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.RegistryImageIds;
 import io.skep.wire.RegistryImages;
@@ -67,5 +68,11 @@ final class RegistryTable {
         }
         gate.execute(
                 command -> command.setUpdateRegistry(UpdateRegistry.newBuilder().setRemove(ids)));
+    }
+
+    static Registry settings(ClusterState state) {
+        return state.cluster() == null
+                ? Registry.getDefaultInstance()
+                : state.cluster().getRegistry();
     }
 }

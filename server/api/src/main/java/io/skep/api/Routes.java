@@ -61,7 +61,7 @@ final class Routes {
             return new Reply.Whole(
                     200,
                     "application/x-protobuf",
-                    RegistryEndpoints.registry(gate.cluster().local()).toByteString(),
+                    RegistryTable.settings(gate.cluster().local()).toByteString(),
                     Map.of());
         });
         return router;

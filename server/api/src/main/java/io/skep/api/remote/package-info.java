@@ -1,0 +1,5 @@
+/** Forwarding of container requests and builds from a manager to other nodes. */
+@NullMarked
+package io.skep.api.remote;
+
+import org.jspecify.annotations.NullMarked;

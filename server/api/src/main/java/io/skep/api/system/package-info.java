@@ -1,0 +1,5 @@
+/** Endpoints for system information, events and diagnostics. */
+@NullMarked
+package io.skep.api.system;
+
+import org.jspecify.annotations.NullMarked;

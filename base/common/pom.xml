@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>common</artifactId>
-  <description>The small words that containers, images and networks share.</description>
+  <description>Small types shared by several modules: errors, events, node conditions, digests, JSON parsing, templates.</description>
 
   <dependencies>
     <dependency>

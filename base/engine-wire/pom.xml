@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>engine-wire</artifactId>
-  <description>The API of containerd and the records of the engine, as Protocol Buffers.</description>
+  <description>Protocol Buffers for the containerd and BuildKit APIs and for the engine's records.</description>
 
   <dependencies>
     <dependency>
@@ -53,7 +53,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- All code here is generated: no checks, no warnings of ours. -->
+        <!-- All code here is generated, so lints and warnings are disabled. -->
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration combine.self="override">
           <release>25</release>

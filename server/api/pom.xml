@@ -64,7 +64,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- All other rooms are done by now or wait for this one. -->
+          <!-- All other modules have finished by now or depend on this one. -->
           <forkCount>2</forkCount>
           <jvm>${maven.multiModuleProjectDirectory}/bin/lib/own-network/bin/java</jvm>
           <systemPropertyVariables>
@@ -73,7 +73,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- The registry that wants tokens, and requests to engines, for tests with real daemons. -->
+        <!-- Shares the token registry and the API test clients with the end-to-end tests. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>

@@ -5,10 +5,7 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Sizes as users of Docker write them: a number, also with a fraction, and a unit, of which each is 1024 times the
- * last.
- */
+/** Parses sizes in Docker's notation: a number with an optional fraction and a binary unit (powers of 1024). */
 public final class ByteSizes {
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,15}(?:\\.[0-9]{1,15})?) ?([kmgtp]?)i?b?");
     private static final String UNITS = "kmgtp";
@@ -23,12 +20,13 @@ public final class ByteSizes {
     public static long parse(String text) {
         Matcher matcher = SIZE.matcher(text.toLowerCase(Locale.ROOT));
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("\"" + text + "\" is no size: write a number with k, m or g");
+            throw new IllegalArgumentException(
+                    "invalid size \"" + text + "\": expected a number with an optional unit k, m or g");
         }
         int power = matcher.group(2).isEmpty() ? 0 : UNITS.indexOf(matcher.group(2)) + 1;
         BigDecimal bytes = new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(1L << (10 * power)));
         if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-            throw new IllegalArgumentException("\"" + text + "\" is more than there can be");
+            throw new IllegalArgumentException("invalid size \"" + text + "\": value out of range");
         }
         return bytes.longValue();
     }

@@ -5,7 +5,7 @@ import java.io.InputStream;
 
 /** A stream over a source that is read one chunk at a time, so that nothing stays open between reads. */
 public final class ChunkedInput extends InputStream {
-    /** Returns the bytes at an offset; none at the end. */
+    /** Returns the bytes at an offset, or an empty array at the end. */
     @FunctionalInterface
     public interface Source {
         byte[] read(long offset) throws IOException;

@@ -4,7 +4,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Names of contents by their SHA-256, written {@code sha256:…} (OCI image specification, descriptor). */
+/** SHA-256 content digests in the form {@code sha256:…} (OCI image specification, descriptor). */
 public final class Digests {
     private Digests() {}
 

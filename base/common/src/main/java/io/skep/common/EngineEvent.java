@@ -6,12 +6,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Something that happened to a part of the engine.
+ * An event of a container, image, volume or network of the local engine.
  *
  * @param type container, image, volume or network
- * @param action what happened, such as start
- * @param id of the part
- * @param attributes what else is told of it, by name
+ * @param action such as start
+ * @param id of the object
+ * @param attributes further details, by name
  */
 public record EngineEvent(String type, String action, String id, Map<String, String> attributes, Instant time) {
     public EngineEvent {

@@ -1,8 +1,8 @@
 package io.skep.common;
 
-/** Why the engine does not do what it was asked to; the text is for the user. */
+/** An engine operation that failed or was rejected. The message is shown to the user. */
 public final class EngineException extends RuntimeException {
-    /** What kind of answer the user gets. */
+    /** The error category, which determines the HTTP status. */
     public enum Kind {
         INVALID,
         NOT_FOUND,

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The variables of a process, each as {@code NAME=value}. */
+/** Operations on lists of environment variables in the form {@code NAME=value}. */
 public final class Environment {
     private Environment() {}
 

@@ -11,11 +11,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads JSON into maps, lists, strings, decimals, booleans and null, by the letter of RFC 8259.
+ * A strict RFC 8259 parser that produces maps, lists, strings, decimals, booleans and null.
  *
- * <p>A string may be as long as the text. Nesting ends at {@value #DEPTH_MAX} levels, a number at
- * {@value #NUMBER_LENGTH_MAX} characters. Of several fields with one name the last counts, and what is no character
- * becomes U+FFFD: both as in Go.
+ * <p>Strings have no length limit. Nesting is limited to {@value #DEPTH_MAX} levels and numbers to
+ * {@value #NUMBER_LENGTH_MAX} characters. As in Go, the last of several fields with the same name wins, and invalid
+ * Unicode becomes U+FFFD.
  */
 public final class JsonTree {
     /** Deeper than any document of Docker's or of a registry. */
@@ -48,7 +48,7 @@ public final class JsonTree {
 
     private @Nullable Object value(int depth) throws IOException {
         if (depth > DEPTH_MAX) {
-            throw mistake("it is nested more than " + DEPTH_MAX + " levels deep");
+            throw mistake("nesting exceeds " + DEPTH_MAX + " levels");
         }
         skipSpace();
         return switch (peek()) {
@@ -72,18 +72,18 @@ public final class JsonTree {
         do {
             skipSpace();
             if (peek() != '"') {
-                throw mistake("the name of a field is missing");
+                throw mistake("expected a field name");
             }
             String name = string();
             skipSpace();
             if (!accept(':')) {
-                throw mistake("a colon is missing");
+                throw mistake("expected ':'");
             }
             object.put(name, value(depth + 1));
             skipSpace();
         } while (accept(','));
         if (!accept('}')) {
-            throw mistake("the end of an object is missing");
+            throw mistake("expected ',' or '}'");
         }
         return object;
     }
@@ -100,7 +100,7 @@ public final class JsonTree {
             skipSpace();
         } while (accept(','));
         if (!accept(']')) {
-            throw mistake("the end of an array is missing");
+            throw mistake("expected ',' or ']'");
         }
         return array;
     }
@@ -108,7 +108,7 @@ public final class JsonTree {
     private @Nullable Object literal(String word, @Nullable Object value) throws IOException {
         for (int i = 0; i < word.length(); i++) {
             if (!accept(word.charAt(i))) {
-                throw mistake("a value is missing");
+                throw mistake("expected a value");
             }
         }
         return value;
@@ -129,7 +129,7 @@ public final class JsonTree {
             bytes.write(text, start, index - start);
         }
         if (!accept('"')) {
-            throw mistake("the end of a string is missing");
+            throw mistake("unterminated string");
         }
         return bytes.toString(StandardCharsets.UTF_8);
     }
@@ -154,7 +154,7 @@ public final class JsonTree {
             case 'u' -> character();
             default -> {
                 index--;
-                throw mistake("there is no such escape");
+                throw mistake("invalid escape sequence");
             }
         };
     }
@@ -181,7 +181,7 @@ public final class JsonTree {
         for (int i = 0; i < 4; i++) {
             int digit = Character.digit(peek(), 16);
             if (digit < 0) {
-                throw mistake("four hexadecimal digits are wanted");
+                throw mistake("expected four hexadecimal digits");
             }
             value = value * 16 + digit;
             index++;
@@ -201,15 +201,15 @@ public final class JsonTree {
             valid = skipDigits();
         }
         if (!valid) {
-            throw mistake(index == start ? "a value is missing" : "a digit is missing");
+            throw mistake(index == start ? "expected a value" : "expected a digit");
         }
         if (index - start > NUMBER_LENGTH_MAX) {
-            throw mistake("a number has more than " + NUMBER_LENGTH_MAX + " characters");
+            throw mistake("number is longer than " + NUMBER_LENGTH_MAX + " characters");
         }
         try {
             return new BigDecimal(new String(text, start, index - start, StandardCharsets.US_ASCII));
         } catch (NumberFormatException e) {
-            throw mistake("the exponent of a number is out of range");
+            throw mistake("exponent out of range");
         }
     }
 

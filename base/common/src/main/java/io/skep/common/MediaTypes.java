@@ -2,7 +2,7 @@ package io.skep.common;
 
 import java.util.List;
 
-/** The kinds of content that images are made of. */
+/** The OCI and Docker media types of image content. */
 public final class MediaTypes {
     public static final String OCI_INDEX = "application/vnd.oci.image.index.v1+json";
     public static final String OCI_MANIFEST = "application/vnd.oci.image.manifest.v1+json";

@@ -3,10 +3,10 @@ package io.skep.common;
 import java.util.List;
 
 /**
- * One mount of a container, as its runtime is told.
+ * A container mount as passed to the OCI runtime.
  *
- * @param type of the file system, or bind
- * @param options as mount(8) knows them
+ * @param type the file system type, or bind
+ * @param options as in mount(8)
  */
 public record Mounted(String destination, String type, String source, List<String> options) {
     public Mounted {

@@ -3,7 +3,7 @@ package io.skep.common;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** The known name that a mistyped one most resembles. */
+/** Edit distance between strings, used to suggest a known name for a mistyped one. */
 public final class Nearest {
     private Nearest() {}
 

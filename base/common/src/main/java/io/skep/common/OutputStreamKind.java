@@ -1,6 +1,6 @@
 package io.skep.common;
 
-/** The two streams a process writes. */
+/** The two output streams of a process. */
 public enum OutputStreamKind {
     STDOUT("stdout", 1),
     STDERR("stderr", 2);

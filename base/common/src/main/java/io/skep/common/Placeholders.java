@@ -3,10 +3,10 @@ package io.skep.common;
 import java.util.Map;
 
 /**
- * What the placeholders in the specification of a task may name, such as {@code {{.Node.Hostname}}}.
+ * The values available to templates in a task spec, such as {@code {{.Node.Hostname}}}.
  *
- * @param serviceLabels those of the service, not of its containers
- * @param slot number of the replica, or the node's id for a task of a global service
+ * @param serviceLabels the labels of the service, not of its containers
+ * @param slot the replica number, or the node ID for a task of a global service
  */
 public record Placeholders(
         String serviceId,

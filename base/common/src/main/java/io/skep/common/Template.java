@@ -20,35 +20,34 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A text with placeholders in the language of Go's text/template, as far as the specifications of services and their
- * configs use it.
+ * Evaluates the subset of Go's text/template that service specs and configs use.
  *
- * <p>Understood: fields ({@code {{.Node.Hostname}}}), text and whole numbers, parentheses, pipelines, variables,
+ * <p>Supported: fields ({@code {{.Node.Hostname}}}), strings and integers, parentheses, pipelines, variables,
  * {@code if}, {@code with} and {@code range} with {@code else}, {@code break} and {@code continue}, {@code define},
  * {@code template} and {@code block}, comments, trimming ({@code {{-} and {@code -}}}), and the functions and, eq, ge,
  * gt, html, index, join, le, len, lt, ne, not, or, print, printf (%s, %d, %t, %v and %q), println, slice, and those
- * that the caller adds. Everything else is refused by name: a template is never expanded to something that its author
- * did not mean.
+ * that the caller adds. Anything else is rejected with an error that names it, so a template never expands to something
+ * its author did not intend.
  *
- * <p>Blocks and parentheses nest up to {@link #DEPTH_MAX} levels, a template does up to {@link #STEPS_MAX} steps and
- * makes up to {@link #LENGTH_MAX} characters; what is more is refused.
+ * <p>Limits: {@link #DEPTH_MAX} levels of blocks and parentheses, {@link #STEPS_MAX} steps and {@link #LENGTH_MAX}
+ * characters of output. A template that exceeds one is rejected.
  */
 public final class Template {
     static final int DEPTH_MAX = 100;
     private static final int STEPS_MAX = 1_000_000;
     private static final int LENGTH_MAX = 16 << 20;
 
-    /** What the caller adds to the language: gets the arguments, and returns text, a number, a truth or a map. */
+    /** A template function. Takes the arguments and returns a string, number, boolean or map. */
     public interface Call extends Function<List<Object>, Object> {}
 
-    /** How the nodes of a block ended. */
+    /** The way a block finished: normally, by break or by continue. */
     private enum End {
         WHOLE,
         BREAK,
         CONTINUE
     }
 
-    /** The variables of a block, and those around it. */
+    /** The variables of a block and its enclosing scope. */
     private record Scope(
             Map<String, Object> variables, @Nullable Scope outer) {
         Scope inner() {
@@ -96,12 +95,12 @@ public final class Template {
 
     private End run(List<Node> nodes, Object dot, Scope scope) {
         if (++depth > DEPTH_MAX) {
-            throw bad("more than " + DEPTH_MAX + " templates within each other");
+            throw bad("exceeded maximum template depth (" + DEPTH_MAX + ")");
         }
         End end = End.WHOLE;
         for (Node node : nodes) {
             if (++steps > STEPS_MAX || into.length() > LENGTH_MAX) {
-                throw bad("it does not come to an end");
+                throw bad("exceeded the execution step or output size limit");
             }
             end = run(node, dot, scope);
             if (end != End.WHOLE) {

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The functions that every {@link Template} has, and how values are shown. */
+/** The built-in functions of {@link Template}, and the conversion of values to text. */
 final class TemplateFunctions {
     private static final Pattern DIRECTIVE = Pattern.compile("%([-0-9.]*)([a-zA-Z%])");
     static final Map<String, Call> COMMON = common();
@@ -155,7 +155,8 @@ final class TemplateFunctions {
                 case "q" -> "\"" + shown(value).replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
                 case "d" -> {
                     if (!(value instanceof Long)) {
-                        throw Template.bad("printf: %d of \"" + shown(value) + "\", which is no number");
+                        throw Template.bad(
+                                "printf: invalid value \"" + shown(value) + "\" for %d: expected an integer");
                     }
                     yield String.format("%" + directive.group(1) + "d", value);
                 }

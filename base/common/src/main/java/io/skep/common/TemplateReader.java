@@ -17,12 +17,12 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the text of a {@link Template} into its tree; a text that is none is refused with what is wrong with it. */
+/** Parses the source of a {@link Template} into a syntax tree, and rejects invalid syntax with the reason. */
 final class TemplateReader {
     /** What a dash beside the braces takes away. */
     private static final String BLANK = " \t\r\n";
 
-    /** A piece of an action; signs and quotes are part of the text, and a chain such as .Node.ID is one piece. */
+    /** A token of an action. Signs and quotes are part of its text, and a chain such as .Node.ID is one token. */
     private record Token(String text, boolean spaceBefore) {
         boolean is(String other) {
             return text.equals(other);
@@ -182,7 +182,7 @@ final class TemplateReader {
     /** Reads until the action that ends the block, which is left to the caller. */
     private List<Node> nodes() {
         if (++depth > Template.DEPTH_MAX) {
-            throw Template.bad("more than " + Template.DEPTH_MAX + " blocks within each other");
+            throw Template.bad("more than " + Template.DEPTH_MAX + " nested blocks");
         }
         List<Node> nodes = new ArrayList<>();
         while (at < parts.size()) {
@@ -272,7 +272,7 @@ final class TemplateReader {
                 }
                 begin(ending, 2);
                 if (++depth > Template.DEPTH_MAX) {
-                    throw Template.bad("more than " + Template.DEPTH_MAX + " branches of one {{" + keyword + "}}");
+                    throw Template.bad("more than " + Template.DEPTH_MAX + " branches in one {{" + keyword + "}}");
                 }
                 otherwise = List.of(block(keyword));
                 depth--;
@@ -294,7 +294,7 @@ final class TemplateReader {
             next++;
             return name;
         }
-        throw Template.bad("the name of a template is missing in {{" + source + "}}");
+        throw Template.bad("missing template name in {{" + source + "}}");
     }
 
     // ---- values
@@ -303,7 +303,7 @@ final class TemplateReader {
     private Pipeline whole() {
         Pipeline value = pipeline();
         if (next < tokens.size()) {
-            throw Template.bad("unexpected text behind a value in {{" + source + "}}");
+            throw Template.bad("unexpected text after a value in {{" + source + "}}");
         }
         return value;
     }
@@ -345,7 +345,7 @@ final class TemplateReader {
             throw Template.bad("missing value for command");
         }
         if (!(operands.getFirst() instanceof Operand.Function) && operands.size() > 1) {
-            throw Template.bad("unexpected text behind a value in {{" + source + "}}");
+            throw Template.bad("unexpected text after a value in {{" + source + "}}");
         }
         return new Command(operands);
     }
@@ -359,7 +359,7 @@ final class TemplateReader {
         }
         if (first == '(') {
             if (++depth > Template.DEPTH_MAX) {
-                throw Template.bad("unexpected \"(\": more than " + Template.DEPTH_MAX + " within each other");
+                throw Template.bad("unexpected \"(\": more than " + Template.DEPTH_MAX + " nested parentheses");
             }
             Pipeline inner = pipeline();
             depth--;
@@ -435,7 +435,7 @@ final class TemplateReader {
                             case 't' -> '\t';
                             case 'r' -> '\r';
                             case '\\', '"', '\'' -> c;
-                            default -> throw Template.unsupported("the escape \\" + c);
+                            default -> throw Template.unsupported("escape sequence \\" + c);
                         });
                 escape = false;
             } else if (c == '\\') {

@@ -5,33 +5,33 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link Template} says, read but not filled in.
+ * The syntax tree of a {@link Template}.
  *
- * @param definitions the templates that it defines, by name
+ * @param definitions the named templates that it defines
  */
 record TemplateTree(List<Node> nodes, Map<String, List<Node>> definitions) {
     sealed interface Node {}
 
     record Text(String text) implements Node {}
 
-    /** A value that is shown, unless it goes to a variable. */
+    /** A pipeline whose value is printed, unless it is assigned to a variable. */
     record Action(Pipeline value) implements Node {}
 
-    /** An if; or a with, for whose body the value becomes the dot. */
+    /** An {@code if}, or a {@code with}, which sets the dot to the value in its body. */
     record Choice(Pipeline value, boolean setsDot, List<Node> body, List<Node> otherwise) implements Node {}
 
     record Loop(Pipeline value, List<Node> body, List<Node> otherwise) implements Node {}
 
-    /** A break, or a continue. */
+    /** A {@code break} or {@code continue}. */
     record Jump(boolean ends) implements Node {}
 
     record Use(String name, @Nullable Pipeline value) implements Node {}
 
     /**
-     * A value and what becomes of it.
+     * A sequence of commands with an optional assignment.
      *
-     * @param variables that take it
-     * @param declares whether they begin here, and end with their block
+     * @param variables the variables that receive the result
+     * @param declares whether they are declared here, with the block as their scope
      */
     record Pipeline(List<String> variables, boolean declares, List<Command> commands) {}
 
@@ -40,7 +40,7 @@ record TemplateTree(List<Node> nodes, Map<String, List<Node>> definitions) {
     sealed interface Operand {
         record Literal(Object value) implements Operand {}
 
-        /** Fields of a variable, or of the dot when its name is empty; of {@code $} those of all. */
+        /** A field chain on a variable, or on the dot if the variable name is empty. {@code $} is the root value. */
         record Field(String variable, List<String> names) implements Operand {}
 
         record Function(String name) implements Operand {}

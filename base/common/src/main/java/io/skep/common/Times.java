@@ -3,7 +3,7 @@ package io.skep.common;
 import com.google.protobuf.Timestamp;
 import java.time.Instant;
 
-/** Times as records keep them. */
+/** Converts between {@link Instant} and protobuf timestamps. */
 public final class Times {
     private Times() {}
 

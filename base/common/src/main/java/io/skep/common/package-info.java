@@ -1,4 +1,4 @@
-/** The small words that containers, images and networks share. */
+/** Small types shared by several modules: errors, events, node conditions, digests, JSON parsing and templates. */
 @NullMarked
 package io.skep.common;
 

@@ -58,26 +58,26 @@ class JsonTreeTest {
     @Example
     void mistakesAreNamed() {
         Map.ofEntries(
-                        Map.entry("", "invalid JSON at byte 0: a value is missing"),
-                        Map.entry("nonsense", "invalid JSON at byte 1: a value is missing"),
-                        Map.entry("{'a':1}", "invalid JSON at byte 1: the name of a field is missing"),
-                        Map.entry("{\"a\" 1}", "invalid JSON at byte 5: a colon is missing"),
-                        Map.entry("{\"a\":1,}", "invalid JSON at byte 7: the name of a field is missing"),
-                        Map.entry("{\"a\":1", "invalid JSON at byte 6: the end of an object is missing"),
-                        Map.entry("[1 2]", "invalid JSON at byte 3: the end of an array is missing"),
-                        Map.entry("\"a\nb\"", "invalid JSON at byte 2: the end of a string is missing"),
-                        Map.entry("\"\\x\"", "invalid JSON at byte 2: there is no such escape"),
-                        Map.entry("\"\\u12\"", "invalid JSON at byte 5: four hexadecimal digits are wanted"),
-                        Map.entry("-", "invalid JSON at byte 1: a digit is missing"),
-                        Map.entry("1e99999999999", "invalid JSON at byte 13: the exponent of a number is out of range"),
+                        Map.entry("", "invalid JSON at byte 0: expected a value"),
+                        Map.entry("nonsense", "invalid JSON at byte 1: expected a value"),
+                        Map.entry("{'a':1}", "invalid JSON at byte 1: expected a field name"),
+                        Map.entry("{\"a\" 1}", "invalid JSON at byte 5: expected ':'"),
+                        Map.entry("{\"a\":1,}", "invalid JSON at byte 7: expected a field name"),
+                        Map.entry("{\"a\":1", "invalid JSON at byte 6: expected ',' or '}'"),
+                        Map.entry("[1 2]", "invalid JSON at byte 3: expected ',' or ']'"),
+                        Map.entry("\"a\nb\"", "invalid JSON at byte 2: unterminated string"),
+                        Map.entry("\"\\x\"", "invalid JSON at byte 2: invalid escape sequence"),
+                        Map.entry("\"\\u12\"", "invalid JSON at byte 5: expected four hexadecimal digits"),
+                        Map.entry("-", "invalid JSON at byte 1: expected a digit"),
+                        Map.entry("1e99999999999", "invalid JSON at byte 13: exponent out of range"),
                         Map.entry("01", "unexpected content after JSON"),
                         Map.entry("{} {}", "unexpected content after JSON"))
                 .forEach((text, message) -> assertThatThrownBy(() -> read(text))
                         .as(text)
                         .isInstanceOf(IOException.class)
                         .hasMessage(message));
-        assertThatThrownBy(() -> read("[".repeat(1_000_000))).hasMessageContaining("more than 64 levels deep");
-        assertThatThrownBy(() -> read("1".repeat(1_000_000))).hasMessageContaining("more than 1000 characters");
+        assertThatThrownBy(() -> read("[".repeat(1_000_000))).hasMessageContaining("nesting exceeds 64 levels");
+        assertThatThrownBy(() -> read("1".repeat(1_000_000))).hasMessageContaining("longer than 1000 characters");
     }
 
     @Property(tries = 2000, seed = "1")

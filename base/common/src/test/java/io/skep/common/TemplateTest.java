@@ -99,15 +99,16 @@ final class TemplateTest {
     @Test
     void endsWhenATemplateDoesNot() {
         assertThatThrownBy(() -> expand("{{define \"a\"}}{{template \"a\"}}{{end}}{{template \"a\"}}"))
-                .hasMessageContaining("within each other");
+                .hasMessageContaining("maximum template depth");
         String many = "{{range 100000}}";
-        assertThatThrownBy(() -> expand(many + many + "x{{end}}{{end}}")).hasMessageContaining("come to an end");
+        assertThatThrownBy(() -> expand(many + many + "x{{end}}{{end}}"))
+                .hasMessageContaining("execution step or output size limit");
     }
 
     @Test
     void endsAtTooDeepNesting() {
         String deep = "{{if true}}".repeat(5000) + "x" + "{{end}}".repeat(5000);
-        assertThatThrownBy(() -> expand(deep)).hasMessageContaining("within each other");
+        assertThatThrownBy(() -> expand(deep)).hasMessageContaining("nested blocks");
         assertThatThrownBy(() -> expand("{{" + "(".repeat(5000) + "1" + ")".repeat(5000) + "}}"))
                 .isInstanceOf(EngineException.class);
     }

@@ -2,7 +2,7 @@ package io.skep.api;
 
 import java.util.List;
 
-/** The endpoints of Docker's that Skep knows but does not serve yet: they say so, by name. */
+/** Docker endpoints that Skep does not implement. Each returns an error that names it. */
 final class AbsentEndpoints {
     private static final List<String> ENGINE = List.of(
             "GET /containers/{id}/checkpoints",
@@ -32,10 +32,7 @@ final class AbsentEndpoints {
         });
         for (String endpoint : ENGINE) {
             add(router, endpoint, _ -> {
-                throw new ApiException(
-                        501,
-                        endpoint.replace("...", "")
-                                + " is not there yet: Skep does not have this part of the Docker API");
+                throw new ApiException(501, endpoint.replace("...", "") + " is not supported by Skep");
             });
         }
         // "docker inspect" looks here last, and has its own words for what is nowhere.

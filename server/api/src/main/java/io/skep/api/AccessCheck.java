@@ -26,10 +26,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Answers what somebody may do, in the words of the docker command: the decisions are those that the command itself
- * would meet.
- */
+/** Decides whether a user may run a docker command, using the same checks as the real request. */
 final class AccessCheck {
     private static final Set<String> LOOKS = Set.of("ls", "ps", "inspect", "logs", "stats", "services", "config");
     private static final Set<String> INSIDE = Set.of("exec", "attach", "cp", "top", "diff", "export");
@@ -58,7 +55,9 @@ final class AccessCheck {
             parts.addFirst("container");
         }
         if (parts.size() != 3) {
-            throw new ApiException(400, "what shall be checked? Give a command and its object: service rm shop_web");
+            throw new ApiException(
+                    400,
+                    "invalid access check: expected a docker command and its object, such as: service rm shop_web");
         }
         this.whole = whole;
         this.caller = caller;
@@ -68,10 +67,10 @@ final class AccessCheck {
     }
 
     /**
-     * What was found.
+     * The result of a check.
      *
-     * @param refusal why not, or null when it is allowed
-     * @param rule that allows it
+     * @param refusal the reason for the denial, or null if the command is allowed
+     * @param rule the rule that allows it
      */
     record Answer(@Nullable String refusal, @Nullable AccessRule rule) {}
 
@@ -97,7 +96,7 @@ final class AccessCheck {
         if (name.isEmpty()) {
             return LISTED.contains(type)
                     ? atLeast(rights, rights.highest(), Role.VIEWER)
-                    : rights.who() + " may not do this: it is for administrators";
+                    : "access denied: " + rights.who() + " may not perform this operation: it requires the admin role";
         }
         if (type.equals("stack")) {
             Annotations stack =
@@ -108,7 +107,7 @@ final class AccessCheck {
             return refusal(rights, Sight.of(whole, rights));
         } catch (ApiException e) {
             if (e.status() == 404) {
-                return rights.who() + " may not know of " + type + " " + name + ", or there is none";
+                return type + " " + name + " does not exist or is not visible to " + rights.who();
             }
             throw e;
         }
@@ -127,8 +126,8 @@ final class AccessCheck {
             default ->
                 throw new ApiException(
                         400,
-                        "\"" + type + "\" cannot be checked: give service, stack, task, container, secret, config,"
-                                + " network or node");
+                        "invalid object type \"" + type
+                                + "\": expected service, stack, task, container, secret, config," + " network or node");
         };
         if (verb.equals("create")) {
             return creation(rights);
@@ -144,7 +143,9 @@ final class AccessCheck {
     private static @Nullable String atLeast(Rights rights, Role has, Role needed) {
         return has.getNumber() >= needed.getNumber()
                 ? null
-                : has == Role.NONE ? rights.who() + " has no rule for it" : rights.who() + " may only look at it";
+                : has == Role.NONE
+                        ? "access denied: no rule grants " + rights.who() + " access to it"
+                        : "access denied: " + rights.who() + " has read-only access to it";
     }
 
     private @Nullable String ofTask(ClusterState state, Rights rights, ClusterState seen) {
@@ -154,7 +155,7 @@ final class AccessCheck {
             throw new ApiException(404, "No such container: " + name);
         }
         if (!LOOKS.contains(verb) && !LIFE.contains(verb) && !INSIDE.contains(verb)) {
-            return rights.who() + " may not do this: it is for administrators";
+            return "access denied: " + rights.who() + " may not perform this operation: it requires the admin role";
         }
         String refusal = atLeast(rights, rights.over(state, task), LOOKS.contains(verb) ? Role.VIEWER : Role.OPERATOR);
         if (refusal != null || !INSIDE.contains(verb)) {

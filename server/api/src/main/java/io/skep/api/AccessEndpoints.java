@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** {@code /skep/access}: the rules that say who may do what. Docker has nothing like it. */
+/** {@code /skep/access}: manages access control rules and reads the audit log. A Skep extension. */
 final class AccessEndpoints {
     private static final int LINES_MAX = 10_000;
 
@@ -40,7 +40,8 @@ final class AccessEndpoints {
             lines = 0;
         }
         if (lines < 1 || lines > LINES_MAX) {
-            throw new ApiException(400, "tail \"" + call.query("tail") + "\" must be a number from 1 to " + LINES_MAX);
+            throw new ApiException(
+                    400, "invalid tail \"" + call.query("tail") + "\": expected a number from 1 to " + LINES_MAX);
         }
         String user = call.query("user");
         List<Map<?, ?>> entries = audit.last(lines, entry -> user.isEmpty() || user.equals(entry.get("user")));
@@ -92,7 +93,7 @@ final class AccessEndpoints {
             asked++;
         }
         if (asked != 1) {
-            throw new ApiException(400, "give one of Enabled, Grant, Revoke and RevokeCertificate");
+            throw new ApiException(400, "expected exactly one of Enabled, Grant, Revoke and RevokeCertificate");
         }
         gate.execute(command -> command.setUpdateAccess(change));
         return Reply.json(JsonOut.object(_ -> {}));
@@ -114,7 +115,7 @@ final class AccessEndpoints {
             case "viewer" -> Role.VIEWER;
             case "operator" -> Role.OPERATOR;
             case "admin" -> Role.ADMIN;
-            default -> throw new ApiException(400, "role \"" + text + "\" is unknown: give viewer, operator or admin");
+            default -> throw new ApiException(400, "invalid role \"" + text + "\": expected viewer, operator or admin");
         };
     }
 

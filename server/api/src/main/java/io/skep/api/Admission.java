@@ -20,16 +20,17 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who calls, and asks the endpoints that are there for them.
+ * Identifies the caller of each request, audits the request and passes it to the caller's router.
  *
- * <p>Who comes over a unix socket is an administrator, as the file's mode says who may open it. All others are who
- * their certificate says; without one they are nobody, who may do nothing once there are rules.
+ * <p>A caller on the daemon's unix socket is an administrator, because the file mode controls access. A caller on a
+ * scoped socket is that socket's subject. All others are identified by their client certificate; without one they are
+ * anonymous and have no permissions while access control is enabled.
  */
 final class Admission {
     private static final AttributeKey<Boolean> LOCAL = AttributeKey.valueOf("skep-api-local");
     private static final AttributeKey<Boolean> REGISTRY = AttributeKey.valueOf("skep-api-registry");
 
-    /** Says of a connection to the registry that a program of root made it, once that is known. */
+    /** Set once a registry connection is known to belong to root. */
     private static final AttributeKey<Boolean> ROOT = AttributeKey.valueOf("skep-api-root");
 
     private static final AttributeKey<ApiCaller> CALLER = AttributeKey.valueOf("skep-api-caller");
@@ -52,7 +53,7 @@ final class Admission {
     };
 
     /**
-     * Makes the door.
+     * Creates the authenticator.
      *
      * @param local the endpoints for callers on this machine
      * @param registry the cluster's registry alone
@@ -66,17 +67,17 @@ final class Admission {
         this.maker = maker;
     }
 
-    /** Takes note that a connection came over a unix socket. */
+    /** Marks a connection as accepted on the daemon's unix socket. */
     static void markLocal(Channel channel) {
         channel.attr(LOCAL).set(true);
     }
 
-    /** Takes note of who is at the other end of a socket that was made for them. */
+    /** Marks a connection as accepted on the scoped socket of a subject. */
     static void mark(Channel channel, String subject) {
         channel.attr(CALLER).set(ApiCaller.newBuilder().setName(subject).build());
     }
 
-    /** Takes note that a connection came over the port of the registry. */
+    /** Marks a connection as accepted on the registry port. */
     static void markRegistry(Channel channel) {
         markLocal(channel);
         channel.attr(REGISTRY).set(true);
@@ -164,8 +165,8 @@ final class Admission {
                 if (!LocalPeer.isRoot(channel)) {
                     throw new ApiException(
                             403,
-                            "only programs of root may use the cluster's registry here: use sudo, or a certificate at"
-                                    + " the port of the API");
+                            "access denied: only root may use the cluster registry on this port; use sudo, or connect to"
+                                    + " the API port with a client certificate");
                 }
                 channel.attr(ROOT).set(true);
             }
@@ -177,7 +178,8 @@ final class Admission {
         }
         Rights rights = recordPermissions(channel, caller);
         if (rights.isRevoked()) {
-            throw new ApiException(403, "the certificate of " + rights.who() + " was revoked: ask for a new one");
+            throw new ApiException(
+                    403, "access denied: the certificate of " + rights.who() + " was revoked; request a new one");
         }
         synchronized (routers) {
             return routers.computeIfAbsent(caller, maker);

@@ -1,14 +1,14 @@
 package io.skep.api;
 
-/** A request that is refused: the HTTP status and the text that the docker CLI prints. */
+/** A rejected request, with the HTTP status and the message that the docker CLI prints. */
 public final class ApiException extends RuntimeException {
     private final int status;
 
     /**
-     * Makes a refusal.
+     * Creates the error.
      *
      * @param status HTTP status, 400 to 599
-     * @param message names the thing, the reason and the way out
+     * @param message names the object, the cause and the fix
      */
     public ApiException(int status, String message) {
         super(message);

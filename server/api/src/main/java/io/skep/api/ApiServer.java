@@ -63,10 +63,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server of the Docker Engine HTTP API, on any number of listeners.
+ * Serves the Docker Engine HTTP API on any number of listeners.
  *
- * <p>One event loop thread moves the bytes of all connections, at most {@value #CONNECTIONS_MAX} of them; each request
- * runs on a virtual thread of its own. Safe for use by several threads.
+ * <p>One event loop thread does the I/O of all connections, at most {@value #CONNECTIONS_MAX}. Each request runs on its
+ * own virtual thread. Thread-safe.
  */
 public final class ApiServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
@@ -174,7 +174,7 @@ public final class ApiServer implements AutoCloseable {
             registryPort.follow(registry(cluster));
             registryKeeper.follow(cluster);
         } catch (RuntimeException e) {
-            LOG.warn("the events of the cluster cannot be followed, trying again", e);
+            LOG.warn("api: failed to sync with the cluster state, retrying", e);
         }
     }
 
@@ -186,7 +186,7 @@ public final class ApiServer implements AutoCloseable {
         return remote == null ? Registry.getDefaultInstance() : remote.settings();
     }
 
-    /** On a manager a change of the rules holds for open connections at once; other nodes look every second. */
+    /** Managers apply rule changes to open connections immediately; other nodes poll every second. */
     private void followAccess(@Nullable ClusterAccess cluster) {
         if (Objects.equals(watched, cluster)) {
             return;
@@ -194,7 +194,7 @@ public final class ApiServer implements AutoCloseable {
         try {
             watch.close();
         } catch (Exception e) {
-            LOG.warn("a watch of the cluster did not close", e);
+            LOG.warn("api: failed to close the access rule watch", e);
         }
         watched = cluster;
         watch = cluster == null
@@ -243,7 +243,7 @@ public final class ApiServer implements AutoCloseable {
         return started(bound, "unix://" + path);
     }
 
-    /** Programs in containers need not be root, so the file is open, and the folder above its own is closed. */
+    /** Container processes may not be root, so the socket is world-writable and its grandparent is root-only. */
     private Channel listenScoped(ListenAddress.Scoped address) throws IOException {
         Path own = address.path().resolveSibling("");
         Path all = own.resolveSibling("");
@@ -272,10 +272,10 @@ public final class ApiServer implements AutoCloseable {
         } catch (UserPrincipalNotFoundException e) {
             var _ = channel.close();
             throw new IOException(
-                    "unix://" + path + ": there is no group '" + unix.group() + "'; make it, or name another one", e);
+                    "unix://" + path + ": group '" + unix.group() + "' not found; create it or use another group", e);
         } catch (IOException | RuntimeException e) {
             var _ = channel.close();
-            throw new IOException("unix://" + path + ": its group or mode cannot be set: " + e.getMessage(), e);
+            throw new IOException("unix://" + path + ": failed to set socket group or mode: " + e.getMessage(), e);
         }
         return channel;
     }
@@ -289,7 +289,7 @@ public final class ApiServer implements AutoCloseable {
             return;
         }
         if (Files.isRegularFile(path) || Files.isDirectory(path)) {
-            throw new IOException("unix://" + path + ": there is a file or folder of that name; remove it");
+            throw new IOException("unix://" + path + ": path exists and is not a socket; remove it");
         }
         try (SocketChannel probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             probe.connect(UnixDomainSocketAddress.of(path));
@@ -297,17 +297,18 @@ public final class ApiServer implements AutoCloseable {
             Files.delete(path);
             return;
         } catch (IOException e) {
-            LOG.debug("{} is taken for stale: {}", path, e.getMessage());
+            LOG.debug("api: removing stale socket {}: {}", path, e.getMessage());
             Files.delete(path);
             return;
         }
-        throw new IOException("unix://" + path + ": another process listens on it; stop that one first");
+        throw new IOException("unix://" + path + ": socket is in use by another process; stop that process first");
     }
 
     private Channel adopt(ListenAddress.Descriptor descriptor) throws IOException {
         String name = "fd://" + descriptor.fd();
         if (!epoll) {
-            throw new IOException(name + ": inherited sockets need Linux: " + Epoll.unavailabilityCause());
+            throw new IOException(name + ": socket activation requires epoll, which is unavailable: "
+                    + Epoll.unavailabilityCause().getMessage());
         }
         boolean unix = Host.isUnixSocket(descriptor.fd());
         ChannelFactory<ServerChannel> factory = unix
@@ -323,7 +324,7 @@ public final class ApiServer implements AutoCloseable {
         future.awaitUninterruptibly();
         if (!future.isSuccess()) {
             Throwable cause = future.cause();
-            throw new IOException(name + ": " + (cause == null ? "cannot be listened to" : cause.getMessage()), cause);
+            throw new IOException(name + ": " + (cause == null ? "failed to listen" : cause.getMessage()), cause);
         }
         return future.channel();
     }
@@ -348,7 +349,10 @@ public final class ApiServer implements AutoCloseable {
 
     private void accept(Channel channel, @Nullable Supplier<SslContext> tls) {
         if (connections.size() >= CONNECTIONS_MAX) {
-            LOG.warn("connection of {} refused: there are {} already", channel.remoteAddress(), CONNECTIONS_MAX);
+            LOG.warn(
+                    "api: rejected connection from {}: limit of {} connections reached",
+                    channel.remoteAddress(),
+                    CONNECTIONS_MAX);
             var _ = channel.close();
             return;
         }
@@ -358,7 +362,10 @@ public final class ApiServer implements AutoCloseable {
             try {
                 context = tls.get();
             } catch (RuntimeException e) {
-                LOG.error("connection of {} refused: no TLS certificate can be used", channel.remoteAddress(), e);
+                LOG.error(
+                        "api: rejected connection from {}: failed to load the TLS certificate",
+                        channel.remoteAddress(),
+                        e);
                 var _ = channel.close();
                 return;
             }
@@ -394,7 +401,7 @@ public final class ApiServer implements AutoCloseable {
         }
         if (!connections.newCloseFuture().awaitUninterruptibly(patience.toMillis(), TimeUnit.MILLISECONDS)) {
             LOG.warn(
-                    "{} connections are cut: their requests did not end in {} s",
+                    "api: closing {} connections whose requests did not finish within {} s",
                     connections.size(),
                     patience.toSeconds());
             connections.close().awaitUninterruptibly();
@@ -402,7 +409,7 @@ public final class ApiServer implements AutoCloseable {
         try {
             engineEvents.close();
         } catch (Exception e) {
-            LOG.warn("the events of the engine are still listened to", e);
+            LOG.warn("api: failed to unsubscribe from engine events", e);
         }
         followAccess(null);
         events.close();
@@ -415,7 +422,7 @@ public final class ApiServer implements AutoCloseable {
         close(Duration.ofSeconds(10));
     }
 
-    /** Tells a client that speaks plain HTTP to the TLS port what is wrong. */
+    /** Returns an HTTP error to a client that sends plain HTTP to the TLS port. */
     private static final class PlainTextGuard extends ChannelInboundHandlerAdapter {
         private static final int TLS_HANDSHAKE = 22;
 
@@ -427,7 +434,7 @@ public final class ApiServer implements AutoCloseable {
                     bytes.release();
                     context.pipeline().remove(HandshakeLog.class);
                     LOG.warn(
-                            "TLS handshake with {} failed: the client does not speak TLS",
+                            "api: TLS handshake with {} failed: the client did not use TLS",
                             context.channel().remoteAddress());
                     context.writeAndFlush(Unpooled.copiedBuffer(
                                     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n",
@@ -441,7 +448,7 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    /** Logs handshakes that fail, with who and why. */
+    /** Logs failed TLS handshakes with the client address and the reason. */
     private static final class HandshakeLog extends ChannelInboundHandlerAdapter {
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) throws Exception {
@@ -450,7 +457,7 @@ public final class ApiServer implements AutoCloseable {
                     context.pipeline().remove(this);
                 } else {
                     LOG.warn(
-                            "TLS handshake with {} failed: {}",
+                            "api: TLS handshake with {} failed: {}",
                             context.channel().remoteAddress(),
                             TlsFailures.reason(handshake.cause()));
                 }

@@ -3,9 +3,9 @@ package io.skep.api;
 /**
  * A version of the Docker Engine API, such as 1.41.
  *
- * @param major 1 up to today
- * @param minor counts up with each change
- * @param explicit whether the client named the version
+ * @param major always 1 so far
+ * @param minor incremented with each API change
+ * @param explicit whether the client specified the version
  */
 public record ApiVersion(int major, int minor, boolean explicit) implements Comparable<ApiVersion> {
     public static final ApiVersion OLDEST = new ApiVersion(1, 24);

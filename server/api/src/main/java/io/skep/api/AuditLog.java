@@ -25,11 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who asked this node to change what, one line of JSON for each request, in files that only root reads.
+ * Records mutating API requests on this node, one JSON line each, in files that only root can read.
  *
- * <p>A line holds names and never what was sent: no value of a secret, no command, no environment. Requests that were
- * refused have files of their own, so that no number of them drives out what was really changed. When a line cannot be
- * written, the node's log says so, and requests are answered all the same. Safe for use by several threads.
+ * <p>An entry contains names but no payload: no secret value, command or environment. Rejected requests go to separate
+ * files, so that they cannot rotate real changes out of the log. If an entry cannot be written, the error is logged and
+ * the request is still served. Thread-safe.
  */
 public final class AuditLog {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
@@ -56,7 +56,7 @@ public final class AuditLog {
     private final LineFile refusals;
     private final Copy copy;
 
-    /** Takes each line for somebody else, and returns at once. */
+    /** Forwards each entry to another destination. Must not block. */
     @FunctionalInterface
     public interface Copy {
         void send(Instant time, String line);
@@ -78,7 +78,7 @@ public final class AuditLog {
         this.copy = copy;
     }
 
-    /** Returns whether requests for an endpoint are written down: those that change something, or work inside. */
+    /** Returns whether a route is audited: it changes state, or accesses a container's processes or files. */
     static boolean isKept(String route) {
         boolean reads = route.startsWith("GET ") || route.startsWith("HEAD ");
         return !QUESTIONS.contains(route) && (!reads || RouteRules.need(route) == RouteRules.Need.WORK_INSIDE);
@@ -98,7 +98,7 @@ public final class AuditLog {
         try {
             return body.length == 0 ? "" : object(aim.route(), JsonIn.parse(body));
         } catch (ApiException e) {
-            LOG.trace("a body that is no document names nothing", e);
+            LOG.trace("audit: failed to parse request body", e);
             return "";
         }
     }
@@ -188,7 +188,7 @@ public final class AuditLog {
         try {
             write(status >= 400 && status < 500 ? refusals : changes, line.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
-            LOG.error("What {} was asked cannot be written to {}: {}", route, file, e.getMessage());
+            LOG.error("audit: failed to write entry for {} to {}: {}", route, file, e.getMessage());
         }
     }
 

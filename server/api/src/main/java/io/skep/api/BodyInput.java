@@ -10,10 +10,10 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of a request that is read while it comes.
+ * A request body that is read while it arrives.
  *
- * <p>The event loop puts pieces in, the thread of the request takes them out. At {@value #QUEUED_BYTES_MAX} bytes the
- * connection is read no further until half of them are gone, so a slow reader slows its client down.
+ * <p>The event loop adds chunks and the request thread consumes them. At {@value #QUEUED_BYTES_MAX} queued bytes,
+ * reading from the connection pauses until half are consumed, which applies backpressure to the client.
  */
 final class BodyInput extends InputStream {
     private static final int QUEUED_BYTES_MAX = 1 << 20;
@@ -77,7 +77,7 @@ final class BodyInput extends InputStream {
                 wait();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                InterruptedIOException interrupted = new InterruptedIOException("the request is given up");
+                InterruptedIOException interrupted = new InterruptedIOException("request interrupted");
                 interrupted.initCause(e);
                 throw interrupted;
             }

@@ -6,7 +6,7 @@ import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.util.Arrays;
 
-/** The body of an answer as a stream: what is written goes out at once, as a piece of its own. */
+/** Adapts a response body to an {@link OutputStream}. Each write is sent immediately as one chunk. */
 final class BodyOutput extends OutputStream {
     /** A write waits until the client took the piece: the larger it is, the fewer the waits. */
     private static final int PIECE_BYTES = 256 << 10;
@@ -33,7 +33,7 @@ final class BodyOutput extends OutputStream {
             out.write(Arrays.copyOfRange(bytes, offset, offset + length));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the engine is stopping");
+            throw new InterruptedIOException("the daemon is shutting down");
         }
     }
 }

@@ -27,7 +27,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Builds of images, as clients with and without BuildKit ask for them. */
+/** Image build endpoints, for the classic builder and for BuildKit clients. */
 final class BuildEndpoints {
     private static final String DOCKER_HUB = "docker.io";
     private static final String DOCKER_HUB_LOGIN = "https://index.docker.io/v1/";
@@ -42,7 +42,7 @@ final class BuildEndpoints {
     /** Made for the first client that needs it. */
     private @Nullable BuildKit buildKit;
 
-    /** @param boards build for other platforms; null when such a board asks, not a user */
+    /** @param boards nodes that build for other platforms; null for builds forwarded by a manager */
     BuildEndpoints(EngineGate gate, @Nullable Boards boards) {
         this.gate = gate;
         this.boards = boards;
@@ -118,7 +118,7 @@ final class BuildEndpoints {
         requireHttp2(call, 400);
         String id = call.header(SESSION_ID);
         if (id == null || id.isEmpty()) {
-            throw new ApiException(400, "the request names no session: " + SESSION_ID + " is missing");
+            throw new ApiException(400, "missing header " + SESSION_ID);
         }
         String sharedKey = call.header(SHARED_KEY);
         gate.engine();
@@ -175,11 +175,11 @@ final class BuildEndpoints {
         }
     }
 
-    /** What Skep cannot do is refused by name, rather than passed over. */
+    /** Rejects unsupported options instead of ignoring them. */
     private static void refuse(Call call) {
         String version = call.query("version");
         if (version.equals("2")) {
-            throw new ApiException(501, "BuildKit behind POST /build is not there yet: leave version=2 out");
+            throw new ApiException(501, "BuildKit builds through POST /build are not supported; omit version=2");
         }
         if (!version.isEmpty() && !version.equals("1")) {
             throw new ApiException(400, "invalid version " + version);
@@ -262,7 +262,7 @@ final class BuildEndpoints {
         try {
             all = JsonIn.parse(Base64.getUrlDecoder().decode(header.replace("=", "")));
         } catch (IllegalArgumentException e) {
-            throw new ApiException(400, "X-Registry-Config is not understood: " + e.getMessage());
+            throw new ApiException(400, "invalid X-Registry-Config header: " + e.getMessage());
         }
         return image -> {
             String host = Reference.parse(image).domain();

@@ -13,12 +13,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request to an endpoint, with its parameters read as the Docker API reads them.
+ * An API request, with accessors that parse parameters as Docker does.
  *
- * @param version the version that the client speaks
- * @param path parameters taken from the path, by name
- * @param query parameters of the query, each with all its values
- * @param body empty for an endpoint that reads it while it comes
+ * @param version the client's API version
+ * @param path the path parameters, by name
+ * @param query the query parameters, each with all its values
+ * @param body empty if the endpoint streams the body
  * @param input the body as a stream
  */
 record Call(

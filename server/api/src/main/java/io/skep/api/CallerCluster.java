@@ -27,8 +27,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The cluster as one caller of the API has it: it reads what the caller may see, by the rules in the very state that is
- * read, and its commands say whose they are.
+ * One API caller's view of the cluster. Reads are filtered by the access rules of the state being read, and commands
+ * carry the caller's identity.
  */
 final class CallerCluster implements ClusterAccess {
     private final ClusterAccess whole;
@@ -108,7 +108,7 @@ final class CallerCluster implements ClusterAccess {
 
     @Override
     public AutoCloseable watch(Consumer<Commit> watcher) {
-        throw new UnsupportedOperationException("a caller hears of changes by /events");
+        throw new UnsupportedOperationException("watches are not supported for API callers; use /events");
     }
 
     @Override

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** This node as one caller of the API has it: its cluster is a {@link CallerCluster}. */
+/** One API caller's view of this node. Its cluster is a {@link CallerCluster}. */
 final class CallerNode implements SwarmNode {
     private final SwarmNode node;
     private final ApiCaller caller;

@@ -21,7 +21,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes of the cluster that build for platforms that this one has not, called as those are that run containers. */
+/**
+ * The cluster nodes that can build for platforms this node cannot run. They are reached through node calls, like remote
+ * containers.
+ */
 final class ClusterBoards implements Boards {
     private final SwarmNode self;
 
@@ -111,8 +114,8 @@ final class ClusterBoards implements Boards {
                 if (first == null || first.getStatus() != 101) {
                     throw new IOException(
                             first == null || first.getStatus() == 404
-                                    ? "its Skep is older and builds for no other node"
-                                    : "it runs no containers");
+                                    ? "its Skep version does not support remote builds"
+                                    : "it has no container engine");
                 }
                 begun = true;
                 return new NodeConnection(messages);

@@ -19,13 +19,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One message of {@code docker events}, about the cluster or about a part of the engine.
+ * A {@code docker events} message about a cluster object or an object of the local engine.
  *
- * @param type kind of the object
- * @param action what happened
- * @param attributes its name, and what changed with old and new value
+ * @param type the object type
+ * @param action such as create
+ * @param attributes the object's name, and the old and new values of changed fields
  * @param scope swarm or local
- * @param labels of an object of the cluster; they say who may hear of it, and are not told
+ * @param labels the labels of a cluster object; used for authorization and not sent to clients
  */
 record ClusterEvent(
         String type,

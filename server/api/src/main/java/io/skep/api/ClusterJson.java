@@ -17,7 +17,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-/** The cluster to JSON, and its settings from JSON. Keys of the CA, unlock keys and network keys are never written. */
+/** Writes the cluster as JSON and parses its spec. CA keys, unlock keys and network keys are never written. */
 final class ClusterJson {
     private static final ClusterSpec DEFAULTS = ClusterSpec.newBuilder()
             .setOrchestration(OrchestrationConfig.newBuilder().setTaskHistoryRetentionLimit(5))

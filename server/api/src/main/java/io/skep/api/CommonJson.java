@@ -15,7 +15,7 @@ import io.skep.wire.Resources;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The parts that several kinds of objects share, to and from JSON. */
+/** JSON mappers for the fields that several object types share. */
 final class CommonJson {
     private CommonJson() {}
 

@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers managers that ask for the containers of this node, with the same endpoints as on its own sockets, but only
- * those about one container and the list of them; and for parts of its images, and builds for its platform.
+ * Serves the requests that managers forward to this node: the per-container endpoints and the container list, as on the
+ * local socket, and also image blobs and builds for this node's platform.
  *
- * <p>Who may ask for what was decided on the manager that a user called. What other nodes ask of the cluster's registry
- * comes this way too, and reaches the registry alone.
+ * <p>The manager that received the request has already authorized it. Registry requests from other nodes arrive the
+ * same way and can reach only the registry.
  */
 public final class ContainerCalls {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerCalls.class);
@@ -62,7 +62,7 @@ public final class ContainerCalls {
                 input.awaitEnd();
             }
         } catch (IOException e) {
-            LOG.debug("a manager's call ended: {}", e.getMessage());
+            LOG.debug("api: forwarded request ended: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -86,13 +86,13 @@ public final class ContainerCalls {
                 body.serve(stream);
             } catch (Throwable e) {
                 if (stream.begun) {
-                    LOG.debug("{} {} ended", method, first.getUri(), e);
+                    LOG.debug("api: {} {} ended", method, first.getUri(), e);
                 } else {
                     reply = router.failure(method, first.getUri(), e);
                 }
             }
         }
-        LOG.debug("for a manager: {} {} {}", method, first.getUri(), reply.status());
+        LOG.debug("api: forwarded request {} {} {}", method, first.getUri(), reply.status());
         switch (reply) {
             case Reply.Whole whole -> {
                 messages.write(head(whole.status(), whole.contentType(), whole.headers()));
@@ -117,7 +117,7 @@ public final class ContainerCalls {
         return head.build();
     }
 
-    /** The answer on its way, and in both directions what the client sends. */
+    /** The response stream of a forwarded request and, if the connection is hijacked, the client's input. */
     private static final class Stream implements DuplexStream {
         private final NodeMessages<NodeAnswer, NodeRequest> messages;
         private final NodeInput input;
@@ -138,7 +138,7 @@ public final class ContainerCalls {
                         .build());
             } catch (IOException e) {
                 // Whoever reads or writes next hears of it.
-                LOG.debug("a manager hung up before its stream began: {}", e.getMessage());
+                LOG.debug("api: manager disconnected before the stream started: {}", e.getMessage());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

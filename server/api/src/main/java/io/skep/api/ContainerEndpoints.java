@@ -28,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** Containers: made, started, watched, ended, removed. */
+/** Container lifecycle endpoints: create, start, inspect, attach, logs, stop and remove. */
 final class ContainerEndpoints {
     private static final String NOT_RUNNING = " is not running";
 
@@ -280,7 +280,7 @@ final class ContainerEndpoints {
             try {
                 out.write(exit(code(awaited)));
             } catch (CancellationException e) {
-                throw new IOException("the client is gone", e);
+                throw new IOException("client disconnected", e);
             }
         });
     }
@@ -410,7 +410,7 @@ final class ContainerEndpoints {
         return text.isEmpty() || text.equals("0") ? null : Times.instant(Times.parse(name, text));
     }
 
-    /** The client of a log is gone, which is no failure of the log. */
+    /** Signals that the client of a log stream disconnected, as opposed to a failure to read the log. */
     private static final class UncheckedWriteException extends RuntimeException {
         private final IOException reason;
 
@@ -424,7 +424,7 @@ final class ContainerEndpoints {
         }
     }
 
-    /** Writes lines of a log as the client asked for them. */
+    /** Writes log lines in the format that the client requested. */
     private static final class LogWriter {
         private final ResponseStream out;
         private final boolean terminal;

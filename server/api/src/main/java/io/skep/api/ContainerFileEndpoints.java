@@ -10,7 +10,7 @@ import java.io.OutputStream;
 import java.util.Base64;
 import java.util.Map;
 
-/** The files of containers: {@code docker cp}, {@code docker diff} and {@code docker export}. */
+/** Container file system endpoints: {@code docker cp}, {@code docker diff} and {@code docker export}. */
 final class ContainerFileEndpoints {
     private static final String STAT_HEADER = "X-Docker-Container-Path-Stat";
     private static final String TAR = "application/x-tar";

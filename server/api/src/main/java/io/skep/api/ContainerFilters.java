@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Which containers a list shows ({@code docker ps}). */
+/** The filters of {@code docker ps}. */
 final class ContainerFilters {
     private static final Set<String> STATUSES =
             Set.of("created", "running", "paused", "restarting", "removing", "exited", "dead");

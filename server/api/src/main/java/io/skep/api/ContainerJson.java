@@ -24,11 +24,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Containers as the API shows them, in lists and one by one. */
+/** Writes containers as JSON for the list and inspect endpoints. */
 final class ContainerJson {
     private ContainerJson() {}
 
-    /** One port of a container, with its place on the host if it is published. */
+    /** A container port, with its host address and port if it is published. */
     record Port(String address, int privatePort, int publicPort, String protocol) {}
 
     // ---- in lists
@@ -201,11 +201,11 @@ final class ContainerJson {
     // ---- one by one
 
     /**
-     * What of a container is not in its record.
+     * Inspect data that is not part of the container's record.
      *
-     * @param log null when it is not in a file
-     * @param networkFiles folder of what is mounted over its hosts, hostname and resolv.conf, or null before its start
-     * @param size null when nobody asked
+     * @param log the log file, or null if the log driver writes none
+     * @param networkFiles the directory of its hosts, hostname and resolv.conf files, or null before its first start
+     * @param size null if not requested
      */
     record More(
             @Nullable Path log,

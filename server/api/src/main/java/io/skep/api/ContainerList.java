@@ -4,7 +4,7 @@ import io.skep.engine.Engine;
 import io.skep.engine.record.ContainerRecord;
 import java.time.Instant;
 
-/** The containers of this node as a list, for {@code docker ps}. */
+/** Lists the containers of this node for {@code docker ps}. */
 final class ContainerList {
     static final String ROUTE = "/containers/json";
 
@@ -62,7 +62,7 @@ final class ContainerList {
         try {
             return Long.parseLong(text);
         } catch (NumberFormatException e) {
-            throw new ApiException(400, "invalid value for " + name + ": \"" + text + "\" is no number");
+            throw new ApiException(400, "invalid value for " + name + ": \"" + text + "\": expected an integer");
         }
     }
 }

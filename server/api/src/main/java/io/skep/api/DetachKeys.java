@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The keys by which a client leaves a terminal without ending it, found in what it types.
+ * Detects the detach key sequence in a client's terminal input.
  *
- * <p>Keys that began the sequence and did not go on with it are typed in after all.
+ * <p>Keys that match only a prefix of the sequence are forwarded to the process.
  */
 final class DetachKeys {
     private static final String NORMAL = "ctrl-p,ctrl-q";

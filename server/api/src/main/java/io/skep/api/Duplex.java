@@ -15,12 +15,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection after HTTP was taken out of it: bytes both ways, each side with an end of its own.
+ * A hijacked HTTP connection: a raw byte stream in both directions, each of which can be closed separately.
  *
- * <p>What the client sends waits in a queue; reading from the connection stops while that holds
- * {@value #QUEUE_BYTES_MAX} bytes. Writing waits until the connection took the bytes, so a slow client slows down
- * whoever writes. The event loop calls {@link #received}, {@link #drained}, {@link #inputEnded} and {@link #end};
- * everything else any thread.
+ * <p>Client input is queued, and reading pauses at {@value #QUEUE_BYTES_MAX} queued bytes. Writes block until the
+ * connection accepts the bytes, so a slow client slows the writer. The event loop calls {@link #received},
+ * {@link #drained}, {@link #inputEnded} and {@link #end}; any thread may call the other methods.
  */
 final class Duplex implements DuplexStream {
     private static final int QUEUE_BYTES_MAX = 256 << 10;
@@ -116,7 +115,7 @@ final class Duplex implements DuplexStream {
         byte[] piece = queue.poll();
         if (piece == null) {
             if (!inputEnded) {
-                throw new IOException("the client is gone");
+                throw new IOException("client disconnected");
             }
             return null;
         }

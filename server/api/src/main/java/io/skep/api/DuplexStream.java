@@ -3,7 +3,7 @@ package io.skep.api;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that is a stream in both directions, as attach and exec need it. */
+/** A bidirectional stream, as used by attach and exec. */
 interface DuplexStream extends ResponseStream {
     /**
      * Tells the client that the stream begins; what is written before waits for it.

@@ -6,7 +6,7 @@ import io.skep.engine.Execs;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The way from endpoints to the engine: open on a node that runs containers, else closed with the reason. */
+/** Provides endpoints with the container engine, or fails with 503 if this node has none. */
 final class EngineGate {
     private final @Nullable Engine engine;
     private final BooleanSupplier open;
@@ -31,8 +31,8 @@ final class EngineGate {
         if (there == null) {
             throw new ApiException(
                     503,
-                    "This node runs no containers: its engine is none, or it has no containerd; the log of skepd says"
-                            + " which.");
+                    "this node has no container engine: the engine setting is none, or containerd is unavailable;"
+                            + " see the skepd log");
         }
         return there;
     }

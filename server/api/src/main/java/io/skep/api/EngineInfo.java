@@ -6,17 +6,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * What the daemon says of itself in {@code docker version} and {@code docker info}.
+ * The daemon's identity and settings, as shown by {@code docker version} and {@code docker info}.
  *
- * @param id stable id of this engine
- * @param hostname name of the machine
- * @param version version of Skep
- * @param commit commit it was built from, or empty
+ * @param id the stable ID of this engine
+ * @param hostname the host name
+ * @param version the Skep version
+ * @param commit the commit it was built from, or empty
  * @param buildTime RFC 3339, or empty
- * @param dataRoot where the daemon keeps its data
- * @param labels {@code name=value} as configured; asked each time, as the configuration can be reloaded
- * @param debug whether debug logging is on; asked each time
- * @param warnings asked at each {@code docker info}, such as certificates about to expire
+ * @param dataRoot the daemon's data directory
+ * @param labels {@code name=value} pairs; read on each request, because the configuration can be reloaded
+ * @param debug whether debug logging is enabled; read on each request
+ * @param warnings such as certificates about to expire; read on each {@code docker info}
  * @param minApiVersion the oldest API version that is served, such as 1.44
  */
 public record EngineInfo(
@@ -44,7 +44,7 @@ public record EngineInfo(
         this(id, hostname, version, commit, buildTime, dataRoot, labels, debug, warnings, ApiVersion.OLDEST.toString());
     }
 
-    /** Returns where is written down who changed what. */
+    /** Returns the path of the audit log. */
     Path auditFile() {
         return dataRoot.resolve("audit.log");
     }

@@ -3,7 +3,7 @@ package io.skep.api;
 import com.google.protobuf.ProtocolMessageEnum;
 import java.util.Locale;
 
-/** Names of enum values as the API spells them: lower case, and with dashes where the reference has them. */
+/** Converts enum values to and from their API names: lower case, with dashes where Docker uses them. */
 final class Enums {
     private Enums() {}
 

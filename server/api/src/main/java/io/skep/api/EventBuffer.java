@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last {@value #PAST_MAX} messages about the cluster and the engine, and those who listen for more.
+ * Keeps the last {@value #PAST_MAX} cluster and engine events and delivers new ones to listeners.
  *
- * <p>It follows the cluster that the node is a manager of; a node can leave one and join another. When a manager gets
- * the state as a whole, what happened meanwhile is not told. A listener may be {@value #WAITING_MAX} messages behind;
- * then its stream ends. Safe for use by several threads.
+ * <p>It watches the cluster that this node currently manages; a node can leave one cluster and join another. Changes
+ * that a manager receives through a snapshot produce no events. A listener that falls {@value #WAITING_MAX} events
+ * behind is disconnected. Thread-safe.
  */
 final class EventBuffer implements AutoCloseable {
     static final int PAST_MAX = 256;
@@ -61,7 +61,7 @@ final class EventBuffer implements AutoCloseable {
             try {
                 watch.close();
             } catch (Exception e) {
-                LOG.warn("a watch of the cluster did not close", e);
+                LOG.warn("api: failed to close the cluster event watch", e);
             }
         }
     }
@@ -141,7 +141,7 @@ final class EventBuffer implements AutoCloseable {
         open.forEach(Listener::end);
     }
 
-    /** One who reads messages in their order. */
+    /** A subscription that receives events in order. */
     final class Listener implements AutoCloseable {
         private static final ClusterEvent END =
                 new ClusterEvent("", "", "", Map.of(), Timestamp.getDefaultInstance(), "", Map.of());
@@ -163,7 +163,7 @@ final class EventBuffer implements AutoCloseable {
 
         private void add(ClusterEvent message) {
             if (!queue.offer(message)) {
-                LOG.warn("a stream of events ends: its client is {} messages behind", WAITING_MAX);
+                LOG.warn("api: closing event stream: the client is {} events behind", WAITING_MAX);
                 end();
             }
         }
@@ -172,7 +172,7 @@ final class EventBuffer implements AutoCloseable {
         void end() {
             queue.clear();
             if (!queue.offer(END)) {
-                LOG.debug("messages came while a stream of events ended");
+                LOG.debug("api: events arrived while an event stream was closing");
             }
         }
 

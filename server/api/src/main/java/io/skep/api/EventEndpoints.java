@@ -11,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /events}: what happens to the objects of the cluster. */
+/** {@code /events}: streams cluster and engine events. */
 final class EventEndpoints {
     private static final Duration FOREVER = Duration.ofDays(365);
 

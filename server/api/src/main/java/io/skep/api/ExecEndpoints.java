@@ -8,7 +8,7 @@ import io.skep.engine.record.ExecStart;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 
-/** Further processes in containers: {@code docker exec}. */
+/** The endpoints of {@code docker exec}. */
 final class ExecEndpoints {
     private final EngineGate gate;
 

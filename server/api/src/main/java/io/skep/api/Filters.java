@@ -15,8 +15,8 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The filters of a list: for each key the values asked for. Several values of a key are alternatives, except labels,
- * which must all be there; several keys must all match.
+ * The {@code filters} parameter of a request: a set of values for each key. All keys must match. One value per key must
+ * match, except for labels, where all must.
  */
 record Filters(Map<String, Set<String>> values) {
     /**
@@ -40,7 +40,7 @@ record Filters(Map<String, Set<String>> values) {
         return filters;
     }
 
-    /** Reads the parameter where keys that nobody knows are passed over. */
+    /** Parses the parameter and accepts unknown keys. */
     static Filters parseAny(String json) {
         Map<String, Set<String>> values = new LinkedHashMap<>();
         if (!json.isEmpty()) {
@@ -105,7 +105,7 @@ record Filters(Map<String, Set<String>> values) {
         }
     }
 
-    /** A text that is read a bounded number of times. */
+    /** A string that fails after a bounded number of reads, to stop catastrophic regex backtracking. */
     private static final class Patient implements CharSequence {
         private final String text;
         private int steps;
@@ -122,7 +122,8 @@ record Filters(Map<String, Set<String>> values) {
         @Override
         public char charAt(int index) {
             if (++steps > PATTERN_STEPS_MAX) {
-                throw new ApiException(400, "invalid filter: the pattern takes too long on \"" + text + "\"");
+                throw new ApiException(
+                        400, "invalid filter: pattern is too expensive to match against \"" + text + "\"");
             }
             return text.charAt(index);
         }

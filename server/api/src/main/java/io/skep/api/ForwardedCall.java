@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A request that another node answers: each side is read as fast as the other takes it. */
+/** Proxies a request to another node, with backpressure in both directions. */
 final class ForwardedCall {
     private static final Logger LOG = LoggerFactory.getLogger(ForwardedCall.class);
     private static final String PLAIN = "text/plain";
@@ -91,7 +91,7 @@ final class ForwardedCall {
             }
             node.write(NodeRequest.newBuilder().setEnd(true).build());
         } catch (IOException e) {
-            LOG.debug("a request for a node ended early: {}", e.getMessage());
+            LOG.debug("api: failed to forward request body: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -104,14 +104,14 @@ final class ForwardedCall {
             if (message != null) {
                 return message;
             }
-            throw new ApiException(503, lost(name, "it ended its answer early"));
+            throw new ApiException(503, lost(name, "unexpected end of response"));
         } catch (IOException e) {
             throw new ApiException(503, lost(name, e.getMessage()));
         }
     }
 
     private static String lost(String name, @Nullable String why) {
-        return "node " + name + " was lost: " + why;
+        return "lost connection to node " + name + ": " + why;
     }
 
     private static ByteString whole(NodeMessages<NodeRequest, NodeAnswer> node, String name)
@@ -139,7 +139,7 @@ final class ForwardedCall {
         } catch (ApiException e) {
             if (!clientGone.get()) {
                 String message = String.valueOf(e.getMessage());
-                LOG.info("an answer broke off: {}", message);
+                LOG.info("api: forwarded response was interrupted: {}", message);
                 out.write(lastWords(message, contentType));
                 throw new IOException(message, e);
             }
@@ -179,7 +179,7 @@ final class ForwardedCall {
             }
             node.write(NodeRequest.newBuilder().setEnd(true).build());
         } catch (IOException e) {
-            LOG.debug("a client's input ended: {}", e.getMessage());
+            LOG.debug("api: stopped forwarding client input: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

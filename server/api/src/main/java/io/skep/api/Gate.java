@@ -8,7 +8,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The way from endpoints to the cluster: open on a manager that runs, else closed with the reason. */
+/** Provides endpoints with cluster access, or fails with 503 and the reason if this node is not a running manager. */
 final class Gate {
     /** How long a request waits for a manager that is being started, before it hears of it. */
     private static final Duration START_PATIENCE = Duration.ofSeconds(10);
@@ -40,8 +40,7 @@ final class Gate {
                         "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to"
                                 + " connect this node to swarm and try again.";
                     case ERROR ->
-                        "This node is not a swarm manager. Its part in the swarm ended with an error: "
-                                + status.error();
+                        "This node is not a swarm manager. Swarm mode stopped with an error: " + status.error();
                     case PENDING -> preparing();
                     case ACTIVE ->
                         status.controlAvailable()
@@ -57,7 +56,7 @@ final class Gate {
             return node.awaitCluster(START_PATIENCE);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(503, "the engine is stopping");
+            throw new ApiException(503, "the daemon is shutting down");
         }
     }
 

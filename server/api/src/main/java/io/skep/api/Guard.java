@@ -23,10 +23,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands before the endpoints for one caller and lets through what the rules allow.
+ * Enforces the access rules for one caller before a request reaches its endpoint.
  *
- * <p>An administrator passes. For the others a container is that of a task in their scope: any other is not found, as
- * if it were not there. What a node knows beside the cluster is cut down to what is theirs.
+ * <p>Administrators are not restricted. Other callers can reach only the containers of tasks in their scope; any other
+ * container is reported as not found. Node-local information is filtered to their scope.
  */
 final class Guard implements Router.Detour {
     /** What {@code docker info} says to those who are no administrators; it needs the rest for nothing. */
@@ -121,18 +121,19 @@ final class Guard implements Router.Detour {
 
     private static ApiException forbidden(Rights rights, Need need) {
         String why = rights.highest() == Role.NONE
-                ? "no rule gives them anything here; an administrator can, with: skep access grant"
+                ? "no rule grants them access; an administrator can add one with: skep access grant"
                 : need == Need.ADMINISTER
-                        ? "it is for administrators"
-                        : "they may only look; an administrator can grant the role operator";
-        return new ApiException(403, rights.who() + " may not do this: " + why);
+                        ? "it requires the admin role"
+                        : "they have read-only access; an administrator can grant the operator role";
+        return new ApiException(403, "access denied: " + rights.who() + " may not perform this operation: " + why);
     }
 
     private ClusterAccess cluster() {
         ClusterAccess cluster = node.cluster();
         if (cluster == null) {
             throw new ApiException(
-                    403, "only administrators may use this node, as it is no manager: ask a manager of the cluster");
+                    403,
+                    "access denied: only administrators may use a node that is not a manager; connect to a manager");
         }
         return cluster;
     }
@@ -176,7 +177,9 @@ final class Guard implements Router.Detour {
         if (asked.route().equals("POST /containers/{id}/exec")
                 && RecordJson.read(call, ExecConfig.getDefaultInstance()).getPrivileged()) {
             throw new ApiException(
-                    403, caller.getName() + " may not do this: a privileged process reaches the board itself");
+                    403,
+                    "access denied: " + caller.getName()
+                            + " may not use a privileged exec process: it has access to the host");
         }
         Reply reply = WatchedStreams.watched(
                 containers.ask(asked, call, cluster(), reference, found), () -> isStill(task, need.role()));
@@ -189,15 +192,17 @@ final class Guard implements Router.Detour {
         Rights rights = Rights.of(Rights.access(state), caller);
         if (rights.over(state, task).getNumber() < need.role().getNumber()) {
             throw new ApiException(
-                    403, rights.who() + " may not do this: they may only look at " + Lookup.taskName(state, task));
+                    403,
+                    "access denied: " + rights.who() + " may not perform this operation: they have read-only access to "
+                            + Lookup.taskName(state, task));
         }
         if (need == Need.WORK_INSIDE) {
             String reason = CommandRules.refusalInside(state, rights, task);
             if (reason != null) {
                 throw new ApiException(
                         403,
-                        rights.who() + " may not work inside " + Lookup.taskName(state, task)
-                                + ", which leads out of its stack: " + reason);
+                        "access denied: " + rights.who() + " may not access the processes or files of "
+                                + Lookup.taskName(state, task) + ", which has privileges beyond its stack: " + reason);
             }
         }
     }
@@ -235,7 +240,9 @@ final class Guard implements Router.Detour {
                 && !Boolean.TRUE.equals(configuration.get("privileged"));
         if (!plain) {
             throw new ApiException(
-                    403, caller.getName() + " may not do this: a privileged process reaches the board itself");
+                    403,
+                    "access denied: " + caller.getName()
+                            + " may not use a privileged exec process: it has access to the host");
         }
         Reply reply = containers.answer(asked, call);
         return WatchedStreams.watched(
@@ -247,7 +254,9 @@ final class Guard implements Router.Detour {
         for (String other : List.of("before", "since", "ancestor", "volume", "network")) {
             if (filters.has(other)) {
                 throw new ApiException(
-                        403, caller.getName() + " may not filter containers by " + other + ": use name, label or id");
+                        403,
+                        "access denied: " + caller.getName() + " may not filter containers by " + other
+                                + "; filter by name, label or id");
             }
         }
         if (ContainerFilters.of(call).wantCluster()) {
@@ -256,8 +265,9 @@ final class Guard implements Router.Detour {
         if (!Set.of("", "0").contains(call.query("limit"))) {
             throw new ApiException(
                     403,
-                    caller.getName() + " may not do this: the newest containers can be those of others; use name,"
-                            + " label or id");
+                    "access denied: " + caller.getName()
+                            + " may not list the latest containers, which may belong to other users;"
+                            + " filter by name, label or id");
         }
         Set<String> visible = seen().tasks().values().stream()
                 .map(task -> task.getStatus().getContainer().getContainerId())
@@ -285,7 +295,7 @@ final class Guard implements Router.Detour {
                 && JsonTree.read(whole.body().toByteArray()) instanceof Map<?, ?> document) {
             return Reply.fields(document);
         }
-        throw new IOException("an answer that must be cut down is no document");
+        throw new IOException("failed to redact response: expected a JSON object");
     }
 
     private static Reply withoutEnvironment(Reply reply) throws IOException {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** The machine that the daemon runs on, in the words of the Docker API. */
+/** The operating system and architecture of this host, named as in the Docker API. */
 final class Host {
     private Host() {}
 
@@ -62,10 +62,10 @@ final class Host {
         try {
             target = Files.readSymbolicLink(link).toString();
         } catch (IOException e) {
-            throw new IOException("fd://" + fd + ": no such descriptor was inherited", e);
+            throw new IOException("fd://" + fd + ": file descriptor was not inherited", e);
         }
         if (!target.startsWith("socket:[")) {
-            throw new IOException("fd://" + fd + ": it is no socket but " + target);
+            throw new IOException("fd://" + fd + ": expected a socket, found " + target);
         }
         String inode = target.substring("socket:[".length(), target.length() - 1);
         List<String> lines = Files.readAllLines(Path.of("/proc/net/unix"), StandardCharsets.ISO_8859_1);

@@ -47,19 +47,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client connection: reads requests one after the other and writes their answers in the same order.
+ * Handles one client connection: reads requests sequentially and writes the responses in the same order.
  *
- * <p>All fields belong to the event loop of the channel, except those of {@link Stream}. A whole request is handed to a
- * virtual thread; what the client sends meanwhile waits in {@link #waiting}, and reading stops when that holds
- * {@value #WAITING_MAX} parts. A request's body is at most {@link #BODY_BYTES_MAX} bytes: a longer one is read to its
- * end but not kept, up to {@link #DISCARDED_BYTES_MAX}, so that the client gets to read the refusal. A request must be
- * complete within {@link #REQUEST_TIME_MAX} of its head, and a connection without request is closed after
- * {@link #IDLE_TIME_MAX}.
+ * <p>The channel's event loop owns all fields except those of {@link Stream}. Each complete request runs on a virtual
+ * thread. Pipelined input is queued in {@link #waiting}, and reading pauses at {@value #WAITING_MAX} queued parts. A
+ * body is limited to {@link #BODY_BYTES_MAX} bytes; a longer one is read and discarded, up to
+ * {@link #DISCARDED_BYTES_MAX}, so that the client can receive the error. A request must be complete within
+ * {@link #REQUEST_TIME_MAX} of its headers, and an idle connection is closed after {@link #IDLE_TIME_MAX}.
  *
- * <p>Endpoints that ask for it get their body as a {@link BodyInput} while it comes, without a limit of length or time.
+ * <p>Streaming endpoints read their body from a {@link BodyInput}, without a size or time limit.
  *
- * <p>Half-closed connections: a client that only ends its own sending still gets the answer to what it asked, but a
- * stream ends, as it is how most clients leave. A stream in both directions goes on until its other side ends.
+ * <p>A client that half-closes the connection still receives its response, but a streamed response ends, because that
+ * is how most clients disconnect. A hijacked stream continues until its other direction ends.
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
@@ -70,7 +69,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     static final Duration IDLE_TIME_MAX = Duration.ofMinutes(5);
     private static final Duration LINGER_TIME_MAX = Duration.ofSeconds(2);
     private static final int WAITING_MAX = 64;
-    private static final String CLIENT_GONE = "the client went away in the middle of the request";
+    private static final String CLIENT_GONE = "client disconnected before the request was complete";
     private static final DateTimeFormatter DATE = DateTimeFormatter.RFC_1123_DATE_TIME;
 
     private final Admission admission;
@@ -225,7 +224,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             try {
                 answering.run();
             } catch (RuntimeException | Error e) {
-                LOG.error("{} {} could not be answered", request.method(), request.uri(), e);
+                LOG.error("api: failed to handle {} {}", request.method(), request.uri(), e);
                 var _ = context.channel().close();
             }
         });
@@ -243,7 +242,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         try {
             content.readBytes(body, length);
         } catch (IOException e) {
-            throw new IllegalStateException("a buffer in memory failed", e);
+            throw new IllegalStateException("failed to buffer request body", e);
         }
     }
 
@@ -268,7 +267,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             switch (reply) {
                 case Reply.Whole whole -> send(context.channel(), request, whole, keepAlive);
                 case Reply.Streamed streamed -> stream(context, request, streamed, keepAlive, null);
-                case Reply.Duplex _ -> throw new IllegalStateException("the route takes no connection over");
+                case Reply.Duplex _ -> throw new IllegalStateException("route does not support connection hijacking");
             }
         });
     }
@@ -293,9 +292,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                     serving.serve(taken);
                 } catch (Throwable e) {
                     if (taken.hasBegun() && e instanceof Error) {
-                        LOG.error("{} {} failed while it was answered", method, request.uri(), e);
+                        LOG.error("api: {} {} failed while streaming the response", method, request.uri(), e);
                     } else if (taken.hasBegun()) {
-                        LOG.debug("{} {} ended: {}", method, request.uri(), e.toString());
+                        LOG.debug("api: {} {} ended: {}", method, request.uri(), e.toString());
                     } else {
                         reply = admission.failure(method, request.uri(), e);
                     }
@@ -323,8 +322,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     private static Reply.Whole tooLarge() {
-        return (Reply.Whole) Reply.error(
-                413, "the request body is larger than the " + BODY_BYTES_MAX + " bytes that a request may have");
+        return (Reply.Whole) Reply.error(413, "request body is larger than the limit of " + BODY_BYTES_MAX + " bytes");
     }
 
     private void send(Channel channel, HttpRequest request, Reply.Whole reply, boolean keepAlive) {
@@ -392,11 +390,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 reply.body().writeTo(writing);
                 whole = true;
             } catch (IOException e) {
-                LOG.debug("{} {} ended: {}", request.method(), request.uri(), e.getMessage());
+                LOG.debug("api: {} {} ended: {}", request.method(), request.uri(), e.getMessage());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (RuntimeException | Error e) {
-                LOG.error("{} {} failed while it was answered", request.method(), request.uri(), e);
+                LOG.error("api: {} {} failed while streaming the response", request.method(), request.uri(), e);
             }
         }
         if (!whole) {
@@ -481,7 +479,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                         () -> {
                             if (head != null) {
                                 close(context, (Reply.Whole) Reply.error(
-                                        408, "the request was not complete within " + limit.toSeconds() + " s"));
+                                        408, "request was not received completely within " + limit.toSeconds() + " s"));
                             } else {
                                 var _ = context.close();
                             }
@@ -528,7 +526,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 duplex.end();
             }
             if (incoming != null) {
-                incoming.fail("the engine is stopping");
+                incoming.fail("the daemon is shutting down");
             }
             if (!busy && head == null) {
                 var _ = channel.close();
@@ -555,11 +553,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        LOG.debug("connection of {} broke: {}", context.channel().remoteAddress(), cause.toString());
+        LOG.debug("api: connection from {} failed: {}", context.channel().remoteAddress(), cause.toString());
         var _ = context.close();
     }
 
-    /** The body of a streamed answer; safe for use by several threads. */
+    /** The body of a streamed response. Thread-safe. */
     private static final class Stream implements ResponseStream {
         private final Outgoing outgoing;
 

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Images: brought, sent, shown, named, kept in files, removed. */
+/** Image endpoints: pull, push, list, inspect, tag, commit, save, load and remove. */
 final class ImageEndpoints {
     private static final String REGISTRY_AUTH = "X-Registry-Auth";
     private static final ApiVersion WITH_DESCRIPTORS = ApiVersion.parse("1.48");
@@ -35,7 +35,8 @@ final class ImageEndpoints {
         router.add("GET", "/images/get", call -> save(call, call.query().getOrDefault("names", List.of())));
         router.add("GET", "/images/search", call -> {
             throw new ApiException(
-                    501, "searching registries is not supported: use the page of the registry, then docker pull");
+                    501,
+                    "searching registries is not supported; search on the registry's website, then run docker pull");
         });
         router.addStreamed("POST", "/images/load", this::load);
         router.add("POST", "/images/prune", this::prune);
@@ -119,11 +120,11 @@ final class ImageEndpoints {
         }
         if (!source.isEmpty()) {
             throw new ApiException(
-                    501, "importing from a URL is not supported: fetch " + source + " yourself and import the file");
+                    501, "importing from a URL is not supported; download " + source + " and import the file");
         }
         String image = call.query("fromImage");
         if (image.isEmpty()) {
-            throw new ApiException(400, "fromImage or fromSrc is wanted");
+            throw new ApiException(400, "missing parameter: expected fromImage or fromSrc");
         }
         if (tag.isEmpty() && !isTagged(image)) {
             return ProgressReply.of(progress -> images.pullAll(image, platform, auth(call), progress));

@@ -6,7 +6,7 @@ import io.skep.image.oci.ContentDescriptor;
 import java.util.Map;
 import java.util.Optional;
 
-/** Gives managers parts of the images that are here, for other nodes; not on the sockets that users have. */
+/** Serves local image blobs to managers, which relay them to other nodes. Not exposed on the public API. */
 final class ImagePartEndpoint {
     private final EngineGate engine;
 
@@ -32,7 +32,7 @@ final class ImagePartEndpoint {
         ContentDescriptor content = part.content();
         long offset = offset(call);
         if (offset < 0 || offset > content.size()) {
-            throw new ApiException(400, "the part has no byte " + offset);
+            throw new ApiException(400, "invalid offset " + offset + ": outside the blob");
         }
         return new Reply.Streamed(
                 200,
@@ -55,7 +55,7 @@ final class ImagePartEndpoint {
         try {
             return Long.parseLong(call.query("offset"));
         } catch (NumberFormatException e) {
-            throw new ApiException(400, "offset is no number: " + call.query("offset"));
+            throw new ApiException(400, "invalid offset \"" + call.query("offset") + "\": expected an integer");
         }
     }
 }

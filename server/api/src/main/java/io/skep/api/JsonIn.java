@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object of a request's JSON, read as Go reads it: keys match in any case, what is not known is passed over, null is
- * the same as absent, and a value of another type is refused by name.
+ * A JSON object of a request, decoded as Go does: keys are case-insensitive, unknown fields are ignored, null equals
+ * absent, and a value of the wrong type is rejected with an error that names the field.
  */
 final class JsonIn {
     private final String path;
@@ -156,13 +156,13 @@ final class JsonIn {
         }
         // A huge exponent would make a number of as many digits.
         if ((decimal.scale() > 0 && decimal.stripTrailingZeros().scale() > 0) || decimal.scale() < -20) {
-            throw new ApiException(400, "invalid JSON: field " + pathOf(name) + " is not a whole number in range");
+            throw new ApiException(400, "invalid JSON: field " + pathOf(name) + " is not an integer in range");
         }
         BigInteger integer = decimal.toBigInteger();
         if (integer.compareTo(least) < 0 || integer.compareTo(most) > 0) {
             throw new ApiException(
                     400,
-                    "invalid JSON: field " + pathOf(name) + " is out of range (" + integer + "); it takes " + least
+                    "invalid JSON: field " + pathOf(name) + " is out of range (" + integer + "); expected " + least
                             + " to " + most);
         }
         return integer.longValue();

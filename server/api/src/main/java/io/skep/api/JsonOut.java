@@ -18,12 +18,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON text as the Docker API writes it.
+ * Writes JSON as the Docker API does.
  *
- * <p>Go decides by field whether an empty value is left out ({@code omitempty}), printed as an empty value, or printed
- * as {@code null}; clients rely on that. So each method here says which: {@code …OrOmit} leaves out the zero value, the
- * plain one never does, and {@code …OrNull} prints {@code null} for a collection without elements, as Go does for one
- * that was never made.
+ * <p>Go decides per field whether an empty value is omitted ({@code omitempty}), written as an empty value or written
+ * as {@code null}, and clients rely on that. The method name selects the behaviour: {@code …OrOmit} omits the zero
+ * value, the plain method always writes it, and {@code …OrNull} writes {@code null} for an empty collection, as Go does
+ * for a nil one.
  */
 final class JsonOut {
     private static final JsonStream STREAM =

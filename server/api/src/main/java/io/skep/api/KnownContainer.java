@@ -13,7 +13,7 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.util.Map;
 
-/** The container of a task as managers know it, for nodes that cannot be asked. */
+/** Derives a container record from a task in the cluster state, for nodes that cannot be queried. */
 final class KnownContainer {
     private static final String LABEL = "com.docker.swarm.";
 

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lines in files that only root reads: one that is full is put aside for a new one, and the last {@link #OLD_FILES_MAX}
- * are kept. For one thread at a time.
+ * An append-only text file that only root can read. It is rotated when full, and the last {@link #OLD_FILES_MAX}
+ * rotated files are kept. Not thread-safe.
  */
 final class LineFile {
     static final int OLD_FILES_MAX = 4;
@@ -59,7 +59,7 @@ final class LineFile {
                 byte[] text = Files.readAllBytes(age == 0 ? file : old(age));
                 new String(text, StandardCharsets.UTF_8).lines().forEach(reader);
             } catch (NoSuchFileException e) {
-                LOG.trace("there is no older file", e);
+                LOG.trace("audit: log file does not exist", e);
             }
         }
     }

@@ -6,38 +6,37 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Where the API can be listened to. */
+/** An address on which the API listens. */
 public sealed interface ListenAddress {
     /**
-     * A unix socket, mode 0660. A stale socket file is replaced; one that a process still listens on is not.
+     * A unix socket with mode 0660. A stale socket file is replaced; one that is in use is not.
      *
-     * @param group name of the group that owns the socket, or empty to leave it as it is
+     * @param group the name of the group that owns the socket, or empty to leave it unchanged
      */
     record Unix(Path path, String group) implements ListenAddress {}
 
     /**
-     * A unix socket for programs that may do less than an administrator. Everybody who gets at the file may use it, so
-     * its folder is closed to others than those into whose container it is mounted.
+     * A unix socket with restricted permissions. Anyone who can reach the file may use it, so its directory is
+     * accessible only to the containers that mount it.
      *
-     * @param subject whose rules hold for them
+     * @param subject the subject whose access rules apply to its clients
      */
     record Scoped(Path path, String subject) implements ListenAddress {}
 
     /**
      * A TCP port.
      *
-     * @param address port 0 takes a free one
-     * @param tls asked for each new connection, so that renewed certificates serve at once; null for plain TCP. See
-     *     {@link TlsContexts}
+     * @param address port 0 selects a free port
+     * @param tls called for each new connection, so that renewed certificates apply immediately; null for plain TCP.
+     *     See {@link TlsContexts}
      */
     record Tcp(InetSocketAddress address, @Nullable Supplier<SslContext> tls) implements ListenAddress {}
 
     /**
-     * A listening socket that was inherited, as systemd hands them over. Whether it is a unix socket or TCP is found
-     * out from the socket.
+     * An inherited listening socket, as with systemd socket activation. Its type, unix or TCP, is detected.
      *
-     * @param fd its number
-     * @param tls as of {@link Tcp}, used when it is a TCP socket
+     * @param fd the file descriptor
+     * @param tls as in {@link Tcp}; used if it is a TCP socket
      */
     record Descriptor(int fd, @Nullable Supplier<SslContext> tls) implements ListenAddress {}
 }

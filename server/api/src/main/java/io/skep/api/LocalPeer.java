@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whose program of this machine is at the other end of a TCP connection, as the kernel knows it. */
+/** Finds the user who owns the client end of a loopback TCP connection, from {@code /proc/net/tcp}. */
 final class LocalPeer {
     private static final Logger LOG = LoggerFactory.getLogger(LocalPeer.class);
     private static final List<Path> CONNECTIONS = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
@@ -41,7 +41,11 @@ final class LocalPeer {
                                     .toString());
                 }
             } catch (IOException e) {
-                LOG.debug("{} does not say whose the connection of {} is: {}", connections, there, e.getMessage());
+                LOG.debug(
+                        "registry: failed to read {} to find the owner of the connection from {}: {}",
+                        connections,
+                        there,
+                        e.getMessage());
             }
         }
         return false;

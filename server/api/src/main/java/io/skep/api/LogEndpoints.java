@@ -24,10 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The logs of services and tasks, gathered from their nodes.
+ * Streams service and task logs, collected from the nodes.
  *
- * <p>Lines wait in a queue of at most {@value #BATCHES_MAX} batches for a client that reads slowly; then the source has
- * to wait.
+ * <p>Up to {@value #BATCHES_MAX} batches are queued for a slow client; after that the source blocks.
  */
 final class LogEndpoints {
     private static final Logger LOG = LoggerFactory.getLogger(LogEndpoints.class);
@@ -143,7 +142,7 @@ final class LogEndpoints {
         try {
             subscription.close();
         } catch (Exception e) {
-            LOG.warn("a log subscription did not close", e);
+            LOG.warn("api: failed to close log subscription", e);
         }
     }
 
@@ -193,7 +192,7 @@ final class LogEndpoints {
 
     private record End(String warning) implements Batch {}
 
-    /** Takes lines from their source; once stopped it takes nothing and lets nobody wait. */
+    /** Queues log batches from the subscription. After it is stopped, it drops them and never blocks. */
     private static final class Reader {
         private final BlockingQueue<Batch> queue;
         private volatile boolean stopped;
@@ -225,7 +224,7 @@ final class LogEndpoints {
             stopped = true;
             queue.clear();
             if (!queue.offer(new End(""))) {
-                LOG.debug("a batch of log lines came while the stream ended");
+                LOG.debug("api: log lines arrived while the stream was closing");
             }
         }
     }

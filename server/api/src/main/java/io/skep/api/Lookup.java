@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Finds the object that a user means: by id, else by name, else by the beginning of its id. */
+/** Resolves a user's reference to a cluster object: by ID, then by name, then by ID prefix. */
 final class Lookup {
     private Lookup() {}
 

@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code /skep/network/check}, for {@code skep net check}: what is other on this node's host than containers, managers
- * and other nodes say.
+ * {@code /skep/network/check}, for {@code skep net check}: reports where this host's network state differs from the
+ * state that containers, managers and other nodes expect.
  *
- * <p>What is changing differs for a moment. So it looks again until nothing differs, for up to the seconds that the
- * caller gives.
+ * <p>Changes in progress cause transient differences, so the check repeats until it finds none, for at most the number
+ * of seconds that the caller specifies.
  *
  * <p>The parameter {@code scope} selects the checks: {@code host} (the default) for that comparison, {@code paths} for
  * probes of the paths to the other nodes, or {@code all}.
@@ -97,8 +97,7 @@ final class NetworkCheckEndpoints {
     }
 
     private static ApiException refused(String text) {
-        return new ApiException(
-                400, "invalid wait: \"" + text + "\": it is a number of seconds from 0 to " + WAIT_SECONDS_MAX);
+        return new ApiException(400, "invalid wait \"" + text + "\": expected 0 to " + WAIT_SECONDS_MAX + " seconds");
     }
 
     /** Returns what managers gave to tasks and nodes; only a manager knows. */
@@ -117,7 +116,7 @@ final class NetworkCheckEndpoints {
                     && node.getStatus().getState() == NodeStatus.State.READY;
             String service = task.getServiceAnnotations().getName();
             String name = service.isEmpty()
-                    ? "a container at "
+                    ? "a container on "
                             + (node == null
                                     ? task.getNodeId()
                                     : node.getDescription().getHostname())

@@ -32,8 +32,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /networks}: those of the cluster and those of this node's engine, as one list. A name or id is looked for
- * among the engine's first, as Docker does.
+ * {@code /networks}: swarm networks and the local engine's networks, as one list. As in Docker, a name or ID is
+ * resolved among the local networks first.
  */
 final class NetworkEndpoints {
     private static final String PREDEFINED = "com.docker.swarm.predefined";
@@ -259,9 +259,9 @@ final class NetworkEndpoints {
             if (engine == null) {
                 throw new ApiException(
                         501,
-                        "networks of driver \"" + (driver.isEmpty() ? "bridge" : driver)
-                                + "\" belong to one engine, and this node has none; use --driver overlay for a network"
-                                + " of the swarm");
+                        "network driver \"" + (driver.isEmpty() ? "bridge" : driver)
+                                + "\" requires a container engine, and this node has none; use --driver overlay for a swarm"
+                                + " network");
             }
             String made = engine.networks().create(RecordJson.read(call, CreateNetwork.getDefaultInstance()));
             return created(made);

@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Networks to and from JSON: as resource of the network endpoints, and as part of a task. */
+/** Maps networks to and from JSON, both for the network endpoints and as part of a task. */
 final class NetworkJson {
     private NetworkJson() {}
 
     /**
-     * A service on a network, for verbose inspection.
+     * A service attached to a network, for verbose inspection.
      *
-     * @param address its virtual IP there, or empty
-     * @param tasks its running tasks there, each with its address
+     * @param address its virtual IP on the network, or empty
+     * @param tasks its running tasks on the network, with their addresses
      */
     record ServiceOn(Service service, String address, Map<Task, String> tasks) {}
 

@@ -13,11 +13,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a manager sends for one call, read while it comes: the body of the request, and after its end, where the call is
- * a stream in both directions, what the client types.
+ * The input of a request forwarded by a manager: the request body, followed by the client's input if the connection is
+ * hijacked.
  *
- * <p>A thread of its own takes in the messages, so that it is noticed when the caller goes while nobody reads. At
- * {@value #QUEUED_BYTES_MAX} bytes it waits, and so does the caller.
+ * <p>A dedicated thread receives the messages, so that a disconnect is noticed even while nothing reads. It blocks at
+ * {@value #QUEUED_BYTES_MAX} queued bytes, which applies backpressure to the caller.
  */
 final class NodeInput extends InputStream {
     private static final int QUEUED_BYTES_MAX = 256 << 10;
@@ -42,7 +42,7 @@ final class NodeInput extends InputStream {
     }
 
     private void pump(NodeMessages<NodeAnswer, NodeRequest> messages, NodeRequest first) {
-        IOException end = new IOException("the client is gone");
+        IOException end = new IOException("client disconnected");
         try {
             for (NodeRequest message = first; message != null; message = messages.read()) {
                 add(message);
@@ -132,7 +132,7 @@ final class NodeInput extends InputStream {
             piece = piece();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            InterruptedIOException interrupted = new InterruptedIOException("the request is given up");
+            InterruptedIOException interrupted = new InterruptedIOException("request interrupted");
             interrupted.initCause(e);
             throw interrupted;
         }

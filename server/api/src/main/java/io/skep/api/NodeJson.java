@@ -9,7 +9,7 @@ import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes to JSON, and the wishes for a node from JSON. */
+/** Writes nodes as JSON and parses node specs. */
 final class NodeJson {
     private NodeJson() {}
 
@@ -44,7 +44,7 @@ final class NodeJson {
     }
 
     /**
-     * Reads the wishes for a node.
+     * Parses a node spec.
      *
      * @throws ApiException 400 when role or availability is unknown
      */

@@ -7,8 +7,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one call to a node, as both ends have them. One thread may write while another reads; both wait as
- * long as the other end takes or gives nothing.
+ * Either end of the gRPC stream of a node call. One thread may write while another reads; both block until the peer is
+ * ready.
  */
 final class NodeMessages<S, R> {
     /** Larger writes are split, so that the node's heartbeats on the same connection are not delayed. */
@@ -24,12 +24,12 @@ final class NodeMessages<S, R> {
     void write(S message) throws IOException, InterruptedException {
         try {
             if (!call.write(message)) {
-                throw new IOException("the other end takes no more");
+                throw new IOException("stream closed by peer");
             }
         } catch (StatusException e) {
             throw broken(e);
         } catch (IllegalStateException e) {
-            throw new IOException("the call is over", e);
+            throw new IOException("stream already closed", e);
         }
     }
 
@@ -60,6 +60,6 @@ final class NodeMessages<S, R> {
 
     /** Ends the call whatever state it is in. */
     void cancel() {
-        call.cancel("nobody waits any more", null);
+        call.cancel("request canceled", null);
     }
 }

@@ -10,8 +10,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The way of a long answer to its client: writing that waits for a client that is slow, and what is to be done when the
- * client goes away or the server stops. Safe for use by several threads.
+ * Writes a streamed response with backpressure, and runs callbacks when the client disconnects or the server stops.
+ * Thread-safe.
  */
 final class Outgoing {
     private final Channel channel;
@@ -50,7 +50,7 @@ final class Outgoing {
             }
         }
         if (!awaited.isSuccess()) {
-            throw new IOException("the client is gone", awaited.cause());
+            throw new IOException("client disconnected", awaited.cause());
         }
     }
 

@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The answer to an action on images: lines of JSON that tell how it gets on.
+ * Streams the progress of an image operation as JSON lines.
  *
- * <p>The action runs on a thread of its own. What fails before there is anything to tell is answered with a status, as
- * any other request; later failures become the last line. A client that leaves ends the action.
+ * <p>The operation runs on its own thread. A failure before the first progress message becomes an HTTP error status; a
+ * later failure becomes the last line. The operation is canceled if the client disconnects.
  */
 final class ProgressReply {
     private static final Logger LOG = LoggerFactory.getLogger(ProgressReply.class);
@@ -29,13 +29,13 @@ final class ProgressReply {
 
     private ProgressReply() {}
 
-    /** What is done. */
+    /** An operation that reports progress. */
     @FunctionalInterface
     interface Action {
         void run(Consumer<ImageProgress> progress) throws InterruptedException;
     }
 
-    /** What the action says. */
+    /** A progress message, a failure or the end of the operation. */
     private sealed interface Word {
         record Progress(ImageProgress progress) implements Word {}
 

@@ -21,11 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies of images from registries outside, made when they are first asked for: the repository
- * {@code docker.io/library/nginx} of the cluster's registry stands for the image of that name.
+ * A pull-through cache for external registries: the repository {@code docker.io/library/nginx} of the cluster registry
+ * caches the image of that name on first use.
  *
- * <p>What a tag stands for is asked outside each time, with HEAD and without credentials; without an answer the copy
- * counts. Of an image for several platforms only those that somebody pulls are kept.
+ * <p>A tag is revalidated upstream on every request, with HEAD and without credentials; if the upstream does not
+ * respond, the cached copy is served. Of a multi-platform image, only the platforms that are pulled are cached.
  */
 final class PullThrough {
     private static final Logger LOG = LoggerFactory.getLogger(PullThrough.class);
@@ -101,9 +101,9 @@ final class PullThrough {
                 return Optional.empty();
             }
             // Clients try again after a failure of the server, and do not show its reason.
-            throw EngineException.notFound(
-                    "the cluster has no copy of " + upstream.name().repository() + ", and its registry gives none: "
-                            + (cause == null ? "it does not answer" : cause.getMessage()));
+            throw EngineException.notFound("pull-through cache: "
+                    + upstream.name().repository() + " is not cached and the upstream request failed: "
+                    + (cause == null ? "timed out" : cause.getMessage()));
         } finally {
             question.cancel(true);
         }
@@ -114,7 +114,7 @@ final class PullThrough {
             RegistryStore.Stored stored = engine.engine().images().registry().pull(repository, upstream, manifest);
             var _ = RegistryTable.put(gate, repository, reference, stored, true);
         } catch (IOException | ApiException | CommandException | EngineException e) {
-            LOG.warn("no copy of {} is kept: {}", RegistryNames.of(repository, reference), e.getMessage());
+            LOG.warn("registry: failed to cache {}: {}", RegistryNames.of(repository, reference), e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

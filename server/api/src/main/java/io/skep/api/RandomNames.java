@@ -3,7 +3,7 @@ package io.skep.api;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Names for services whose user gave none: two words and a number. */
+/** Generates names for unnamed services: two words and a number. */
 final class RandomNames {
     private static final List<String> FIRST = List.of(
             "amber", "brave", "busy", "calm", "clever", "eager", "gentle", "golden", "happy", "humming", "keen",

@@ -21,11 +21,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of the engine to and from the JSON of the Docker API, after their descriptors and the options of
- * {@code json.proto}: a record that gets a field needs no code here.
+ * Maps the engine's protobuf records to and from Docker API JSON, driven by their descriptors and the options in
+ * {@code json.proto}. A new field needs no code here.
  *
- * <p>Reading is as Go reads: names in any case, null for absent, and what nobody knows is passed over, as is what the
- * version of the client does not know yet. What Docker knows and this engine cannot honour is refused by name.
+ * <p>Decoding follows Go: names are case-insensitive and null equals absent. Unknown fields, and fields newer than the
+ * client's API version, are ignored. A Docker field that this engine does not support is rejected with an error that
+ * names it.
  */
 final class RecordJson {
     private static final Base64.Encoder BASE64 = Base64.getEncoder();
@@ -260,7 +261,7 @@ final class RecordJson {
             case UINT64 -> whole(value, path, 0, BigInteger.TWO.pow(64).subtract(BigInteger.ONE));
             case DOUBLE -> require(BigDecimal.class, value, path, "number").doubleValue();
             case BYTES -> bytes(value, path);
-            default -> throw new IllegalStateException("no JSON for " + field.getFullName());
+            default -> throw new IllegalStateException("no JSON mapping for field " + field.getFullName());
         };
     }
 
@@ -271,7 +272,7 @@ final class RecordJson {
             case INT -> 0;
             case LONG -> 0L;
             case DOUBLE -> 0.0;
-            default -> throw new IllegalStateException("no JSON for " + field.getFullName());
+            default -> throw new IllegalStateException("no JSON mapping for field " + field.getFullName());
         };
     }
 
@@ -304,13 +305,13 @@ final class RecordJson {
         BigDecimal number = require(BigDecimal.class, value, path, "number");
         // A huge exponent would make a number of as many digits.
         if ((number.scale() > 0 && number.stripTrailingZeros().scale() > 0) || number.scale() < -20) {
-            throw new ApiException(400, "invalid JSON: field " + path + " is not a whole number in range");
+            throw new ApiException(400, "invalid JSON: field " + path + " is not an integer in range");
         }
         BigInteger whole = number.toBigInteger();
         if (whole.compareTo(BigInteger.valueOf(least)) < 0 || whole.compareTo(most) > 0) {
             throw new ApiException(
                     400,
-                    "invalid JSON: field " + path + " is out of range (" + whole + "); it takes " + least + " to "
+                    "invalid JSON: field " + path + " is out of range (" + whole + "); expected " + least + " to "
                             + most);
         }
         return whole.longValue();

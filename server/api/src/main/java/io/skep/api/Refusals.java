@@ -3,7 +3,7 @@ package io.skep.api;
 import io.skep.common.EngineException;
 import io.skep.control.CommandException;
 
-/** How the refusal of a command reaches the client: gRPC code to HTTP status, and text. */
+/** Maps command and engine errors to HTTP statuses and messages. */
 final class Refusals {
     private static final String NO_LEADER = "The swarm does not have a leader.";
 

@@ -3,7 +3,10 @@ package io.skep.api;
 import java.io.IOException;
 import java.util.Map;
 
-/** Lets this manager fetch what another one was sent, and say what it has; not on the sockets that users have. */
+/**
+ * Replication endpoints between managers: fetch an image that was pushed to another manager, and list the local
+ * manifests. Not exposed on the public API.
+ */
 final class RegistryCopyEndpoint {
     private final EngineGate engine;
 

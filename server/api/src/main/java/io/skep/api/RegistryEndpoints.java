@@ -33,11 +33,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /v2/}: the cluster's registry, as the distribution specification of OCI has it.
+ * {@code /v2/}: the cluster registry, implementing the OCI Distribution specification.
  *
- * <p>What a name stands for is part of the cluster's state, so all managers agree at any time. Contents are with each
- * manager that runs containers ({@link RegistryStore}); one that has not all yet gets it from the others while it
- * answers.
+ * <p>Tags and manifest digests are part of the cluster state, so all managers agree on them. Every manager with a
+ * container engine stores the blobs ({@link RegistryStore}); one that lacks a blob fetches it from the others while
+ * serving the request.
  */
 final class RegistryEndpoints {
     /** Clients of engines wait a minute for an answer. */
@@ -120,7 +120,7 @@ final class RegistryEndpoints {
         };
     }
 
-    /** A refusal with a code of the specification. */
+    /** An error with a code from the OCI Distribution specification. */
     private static final class RefusedException extends RuntimeException {
         private final int status;
         private final String code;
@@ -171,7 +171,9 @@ final class RegistryEndpoints {
         ClusterState state = newest(gate);
         if (!RegistryTable.settings(state).getEnabled()) {
             throw new RefusedException(
-                    404, "UNSUPPORTED", "the cluster has no registry: an administrator says \"skep registry up\"");
+                    404,
+                    "UNSUPPORTED",
+                    "the cluster registry is not enabled; an administrator can enable it with \"skep registry up\"");
         }
         return state;
     }
@@ -179,13 +181,13 @@ final class RegistryEndpoints {
     private String repository(Call call) {
         String name = call.path("name");
         if (name.length() > REPOSITORY_LENGTH_MAX || !REPOSITORY.matcher(name).matches()) {
-            throw new RefusedException(400, "NAME_INVALID", "\"" + name + "\" is no name of a repository");
+            throw new RefusedException(400, "NAME_INVALID", "invalid repository name \"" + name + "\"");
         }
         if (call.header(Registries.REDIRECTED_HEADER) != null) {
             throw new RefusedException(
                     403,
                     "DENIED",
-                    "another registry may not redirect to the cluster's registry: name the image directly");
+                    "redirects from another registry to the cluster registry are not allowed; reference the image directly");
         }
         boolean change = !call.method().equals("GET") && !call.method().equals("HEAD");
         // Copies are fetched without a password, so they are no secret.
@@ -198,14 +200,14 @@ final class RegistryEndpoints {
             throw new RefusedException(
                     403,
                     "DENIED",
-                    "the repository " + name + " holds copies from a registry outside: push under another name");
+                    "repository " + name + " belongs to the pull-through cache; push under another name");
         }
         return name;
     }
 
     private static String digest(String text) {
         if (!Reference.isDigest(text)) {
-            throw new RefusedException(400, "DIGEST_INVALID", "\"" + text + "\" is no digest of the kind sha256:…");
+            throw new RefusedException(400, "DIGEST_INVALID", "invalid digest \"" + text + "\": expected sha256:HEX");
         }
         return text;
     }
@@ -223,7 +225,8 @@ final class RegistryEndpoints {
             try {
                 most = Math.clamp(Integer.parseInt(call.query("n")), 0, PAGE_MAX);
             } catch (NumberFormatException e) {
-                throw new RefusedException(400, "PAGINATION_NUMBER_INVALID", "n is no number: " + call.query("n"));
+                throw new RefusedException(
+                        400, "PAGINATION_NUMBER_INVALID", "invalid n \"" + call.query("n") + "\": expected an integer");
             }
         }
         List<String> rest = all.stream()
@@ -265,7 +268,7 @@ final class RegistryEndpoints {
         String repository = repository(call);
         List<RegistryImage> images = of(state(), repository);
         if (images.isEmpty()) {
-            throw new RefusedException(404, "NAME_UNKNOWN", "there is no repository " + repository);
+            throw new RefusedException(404, "NAME_UNKNOWN", "repository " + repository + " not found");
         }
         List<String> tags = images.stream()
                 .map(RegistryImage::getId)
@@ -328,7 +331,7 @@ final class RegistryEndpoints {
         RegistryImage image = state.registryImages().get(RegistryNames.of(repository, reference));
         if (image == null) {
             throw new RefusedException(
-                    404, "MANIFEST_UNKNOWN", "the repository " + repository + " has no " + reference);
+                    404, "MANIFEST_UNKNOWN", "manifest " + reference + " not found in repository " + repository);
         }
         return image;
     }
@@ -360,7 +363,9 @@ final class RegistryEndpoints {
         String digest = Digests.of(bytes);
         if (reference.indexOf(':') >= 0 && !reference.equals(digest)) {
             throw new RefusedException(
-                    400, "DIGEST_INVALID", "what was sent as " + reference + " has the digest " + digest);
+                    400,
+                    "DIGEST_INVALID",
+                    "digest mismatch: manifest uploaded as " + reference + " has digest " + digest);
         }
         if (!reference.equals(digest) && !TAG.matcher(reference).matches()) {
             throw new RefusedException(400, "MANIFEST_INVALID", "invalid tag \"" + reference + "\": expected " + TAG);
@@ -412,14 +417,14 @@ final class RegistryEndpoints {
                     .orElseThrow(() -> new RefusedException(
                             400,
                             "MANIFEST_BLOB_UNKNOWN",
-                            "the manifest names " + part.digest() + ", which was not sent to the repository "
+                            "manifest references " + part.digest() + ", which was not uploaded to repository "
                                     + repository));
             if (size != part.size()) {
                 throw new RefusedException(
                         400,
                         "MANIFEST_INVALID",
-                        "the manifest gives " + part.digest() + " a size of " + part.size() + " bytes, but it has "
-                                + size);
+                        "size mismatch for " + part.digest() + ": manifest declares " + part.size()
+                                + " bytes, actual size is " + size);
             }
         }
     }
@@ -427,7 +432,9 @@ final class RegistryEndpoints {
     private Reply removeBlob(Call call) {
         var _ = repository(call);
         throw new RefusedException(
-                405, "UNSUPPORTED", "blobs cannot be deleted one by one: delete the manifests that refer to them");
+                405,
+                "UNSUPPORTED",
+                "deleting individual blobs is not supported; delete the manifests that reference them");
     }
 
     private Reply removeManifest(Call call) {
@@ -454,7 +461,8 @@ final class RegistryEndpoints {
             from = Long.parseLong(range.group(1));
             end = range.group(2).isEmpty() ? size : Math.min(size, Long.parseLong(range.group(2)) + 1);
             if (from >= end) {
-                throw new RefusedException(416, "SIZE_INVALID", digest + " has " + size + " bytes");
+                throw new RefusedException(
+                        416, "SIZE_INVALID", "range not satisfiable: " + digest + " has " + size + " bytes");
             }
         }
         Map<String, String> headers = new LinkedHashMap<>();
@@ -488,7 +496,8 @@ final class RegistryEndpoints {
         if (call.method().equals("HEAD")) {
             closeQuietly(in);
             // Whoever asks so is about to send it, which then makes a copy here.
-            throw new RefusedException(404, "BLOB_UNKNOWN", "this manager has no copy of " + digest + " yet");
+            throw new RefusedException(
+                    404, "BLOB_UNKNOWN", "blob " + digest + " is not replicated to this manager yet");
         }
         return new Reply.Streamed(200, BYTES, Map.of(DIGEST, digest, API, "registry/2.0"), out -> {
             try (in) {
@@ -529,7 +538,7 @@ final class RegistryEndpoints {
                 .filter(each -> UPLOAD.matcher(each.id()).matches())
                 .flatMap(store()::uploaded)
                 .orElseThrow(
-                        () -> new RefusedException(404, "BLOB_UPLOAD_UNKNOWN", "there is no upload " + upload.id()));
+                        () -> new RefusedException(404, "BLOB_UPLOAD_UNKNOWN", "upload " + upload.id() + " not found"));
     }
 
     private static Reply progress(int status, RegistryStore.Upload upload, long end) {
@@ -572,7 +581,7 @@ final class RegistryEndpoints {
         Matcher chunk = CHUNK.matcher(range == null ? "" : range);
         if (chunk.matches() && Long.parseLong(chunk.group(1)) != offset) {
             throw new RefusedException(
-                    416, "BLOB_UPLOAD_INVALID", "the upload goes on at byte " + offset + ", not at " + chunk.group(1));
+                    416, "BLOB_UPLOAD_INVALID", "invalid upload offset " + chunk.group(1) + ": expected " + offset);
         }
         return store().append(upload, offset, call.input());
     }
@@ -594,7 +603,9 @@ final class RegistryEndpoints {
         } catch (IOException e) {
             if (String.valueOf(e.getMessage()).contains("unexpected commit digest")) {
                 throw new RefusedException(
-                        400, "DIGEST_INVALID", "the " + end + " bytes that were sent are not those of " + digest);
+                        400,
+                        "DIGEST_INVALID",
+                        "digest mismatch: the " + end + " uploaded bytes do not match " + digest);
             }
             throw e;
         }

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes this manager keep all that is in the cluster's registry, and nothing else: what came while it was away it
- * fetches from the others, what is in the registry no more it drops.
+ * Reconciles this manager's registry storage with the cluster state: fetches missing images from the other managers and
+ * deletes images that were removed.
  */
 final class RegistryKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryKeeper.class);
@@ -67,11 +67,11 @@ final class RegistryKeeper {
                     keep(cluster);
                     pause = Duration.ZERO;
                 } catch (CommandException | IOException e) {
-                    LOG.info("the cluster's registry is not here as a whole yet: {}", e.getMessage());
+                    LOG.info("registry: replication to this manager is incomplete, retrying: {}", e.getMessage());
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 } catch (RuntimeException e) {
-                    LOG.warn("the cluster's registry is not here as a whole yet", e);
+                    LOG.warn("registry: replication to this manager failed, retrying", e);
                 } finally {
                     retryAt = Instant.now().plus(pause);
                     busy.set(false);
@@ -90,10 +90,10 @@ final class RegistryKeeper {
                         .setUpdateRegistry(UpdateRegistry.newBuilder()
                                 .setRemove(RegistryImageIds.newBuilder().addAllIds(old)))
                         .build());
-                LOG.info("removed from the cluster's registry by their age: {}", String.join(", ", old));
+                LOG.info("registry: removed expired images: {}", String.join(", ", old));
             }
         } catch (CommandException e) {
-            LOG.info("old images stay in the cluster's registry for another hour: {}", e.getMessage());
+            LOG.info("registry: failed to remove expired images, retrying in an hour: {}", e.getMessage());
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** {@code /skep/registry}: whether the cluster has a registry, and what is in it. Docker has nothing like it. */
+/** {@code /skep/registry}: configures the cluster registry and lists or removes its images. A Skep extension. */
 final class RegistryManagement {
     private final Gate gate;
     private final RegistryPeers peers;
@@ -61,7 +61,9 @@ final class RegistryManagement {
             String name = in.text("Remove");
             RegistryImage image = state.registryImages().get(name.indexOf(':') < 0 ? name + ":latest" : name);
             if (image == null) {
-                throw new ApiException(404, "the registry has no " + name + "; \"skep registry ls\" shows what it has");
+                throw new ApiException(
+                        404,
+                        "image " + name + " not found in the cluster registry; list images with \"skep registry ls\"");
             }
             RegistryTable.remove(gate, state, image);
             return Reply.json(JsonOut.object(_ -> {}));
@@ -78,7 +80,7 @@ final class RegistryManagement {
             in.texts("PullThrough").forEach(host -> settings.addPullThrough(host.toLowerCase(Locale.ROOT)));
         }
         if (settings.getPort() == 0) {
-            throw new ApiException(404, "the cluster has no registry");
+            throw new ApiException(404, "the cluster registry is not enabled");
         }
         gate.execute(
                 command -> command.setUpdateRegistry(UpdateRegistry.newBuilder().setSettings(settings)));

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The other managers, each of which keeps all that is in the cluster's registry. */
+/** A client for the other managers, each of which stores a full replica of the cluster registry. */
 final class RegistryPeers implements RegistryStore.Peers {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryPeers.class);
 
@@ -74,7 +74,7 @@ final class RegistryPeers implements RegistryStore.Peers {
                     }
                 }
             } catch (CommandException | IOException e) {
-                LOG.debug("manager {} does not say what it has: {}", nodeId, e.getMessage());
+                LOG.debug("registry: failed to list the manifests of a manager node.id={}: {}", nodeId, e.getMessage());
             } finally {
                 if (answer != null) {
                     answer.cancel();
@@ -105,7 +105,7 @@ final class RegistryPeers implements RegistryStore.Peers {
     public InputStream open(Part part) throws IOException, InterruptedException {
         ClusterAccess cluster = self.cluster();
         if (cluster == null) {
-            throw new IOException("this node is no manager");
+            throw new IOException("this node is not a manager");
         }
         String uri = "/parts?image=" + encoded(RegistryStore.HOST + "/" + part.repository()) + "&digest="
                 + encoded(part.digest()) + "&offset=" + part.offset();
@@ -118,16 +118,21 @@ final class RegistryPeers implements RegistryStore.Peers {
                     return new Incoming(answer);
                 }
             } catch (CommandException | IOException e) {
-                LOG.debug("manager {} was not asked for {}: {}", nodeId, part.digest(), e.getMessage());
+                LOG.debug(
+                        "registry: failed to request a blob from a manager node.id={} digest={}: {}",
+                        nodeId,
+                        part.digest(),
+                        e.getMessage());
             }
             if (answer != null) {
                 answer.cancel();
             }
         }
-        throw new IOException("no manager that is there has " + part.digest() + " of " + part.repository());
+        throw new IOException(
+                "blob " + part.digest() + " of " + part.repository() + " not found on any reachable manager");
     }
 
-    /** What a manager sends. */
+    /** The response body from another manager. */
     private static final class Incoming extends InputStream {
         private final NodeMessages<NodeRequest, NodeAnswer> answer;
         private InputStream piece = InputStream.nullInputStream();
@@ -155,7 +160,7 @@ final class RegistryPeers implements RegistryStore.Peers {
                     throw new IOException("interrupted", e);
                 }
                 if (next == null) {
-                    throw new IOException("the manager that had it was lost");
+                    throw new IOException("lost connection to the manager that was sending the blob");
                 }
                 ended = next.getEnd();
                 piece = next.getData().newInput();
@@ -212,13 +217,18 @@ final class RegistryPeers implements RegistryStore.Peers {
             }
             NodeAnswer why = head == null ? null : answer.read();
             LOG.info(
-                    "manager {} has no copy of {}@{} yet: {}",
+                    "registry: failed to replicate to a manager node.id={} image={}@{}: {}",
                     nodeId,
                     repository,
                     digest,
-                    why == null ? "it hung up" : why.getData().toStringUtf8());
+                    why == null ? "connection closed" : why.getData().toStringUtf8());
         } catch (CommandException | IOException e) {
-            LOG.info("manager {} has no copy of {}@{} yet: {}", nodeId, repository, digest, e.getMessage());
+            LOG.info(
+                    "registry: failed to replicate to a manager node.id={} image={}@{}: {}",
+                    nodeId,
+                    repository,
+                    digest,
+                    e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where programs of this machine find the cluster's registry: {@code localhost:5000}, which every client of registries
- * trusts. It listens as long as there is a registry. Safe for use by several threads.
+ * Listens on the registry's loopback port while the cluster registry is enabled. The default is {@code localhost:5000},
+ * which registry clients trust without TLS. Thread-safe.
  */
 final class RegistryPort {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryPort.class);
@@ -18,7 +18,7 @@ final class RegistryPort {
     private int open;
     private Runnable closer = () -> {};
 
-    /** Begins to listen at a port of this machine. */
+    /** Opens a listener on a loopback port. */
     @FunctionalInterface
     interface Opener {
         Channel listen(int port) throws IOException;
@@ -52,11 +52,11 @@ final class RegistryPort {
             Channel channel = opener.listen(port);
             closer = () -> channel.close().awaitUninterruptibly();
             open = port;
-            LOG.info("the cluster's registry is at localhost:{}", port);
+            LOG.info("registry: listening on localhost:{}", port);
         } catch (IOException e) {
             LOG.error(
-                    "the cluster's registry cannot be at localhost:{} on this machine: {}; end what listens there, or"
-                            + " say \"skep registry up --port PORT\"",
+                    "registry: failed to listen on localhost:{}: {}; stop the process that uses the port, or"
+                            + " run \"skep registry up --port PORT\"",
                     port,
                     e.getMessage());
             // To be tried again.

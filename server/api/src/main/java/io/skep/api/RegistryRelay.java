@@ -4,7 +4,7 @@ import io.skep.wire.NodeRequest;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Passes requests for the cluster's registry on to a manager, unless this node keeps the images itself. */
+/** Forwards registry requests to a manager, unless this node stores the images itself. */
 final class RegistryRelay implements Router.Detour {
     private final SwarmNode node;
     private final boolean hasEngine;
@@ -22,7 +22,7 @@ final class RegistryRelay implements Router.Detour {
         }
         NodeRequest head = ForwardedCall.head(asked, call, asked.path()).build();
         try {
-            return ForwardedCall.reply(asked, call, new NodeMessages<>(remote.call(head)), "with the registry");
+            return ForwardedCall.reply(asked, call, new NodeMessages<>(remote.call(head)), "serving the registry");
         } catch (IOException | ApiException e) {
             return RegistryEndpoints.error(503, "UNAVAILABLE", String.valueOf(e.getMessage()));
         }

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Which repositories of the cluster's registry a client may use. */
+/** Decides which repositories of the cluster registry a client may read or write. */
 @FunctionalInterface
 interface RegistryRights {
     /** The label by which an administrator lets a worker {@code pull} all images, or {@code push} too. */
@@ -28,16 +28,16 @@ interface RegistryRights {
         return refusal(repository, false).isEmpty();
     }
 
-    /** People have the repositories of the stacks they operate. */
+    /** Users may access the repositories of the stacks they operate. */
     static RegistryRights ofCaller(SwarmNode node, ApiCaller caller) {
         return (repository, _) ->
                 Rights.of(node.access(), caller).overRepository(repository).getNumber() >= Role.OPERATOR_VALUE
                         ? Optional.empty()
-                        : Optional.of("the repository " + repository
-                                + " is outside of what you operate; those of the stack shop begin with shop/");
+                        : Optional.of("access denied: repository " + repository
+                                + " is outside the stacks you operate; a stack's repositories are named STACK/NAME");
     }
 
-    /** A worker reads the repositories of its tasks: who could push would decide what runs on managers. */
+    /** A worker may only pull the repositories of its tasks: pushing would let it control what runs on managers. */
     static RegistryRights ofNode(Supplier<ClusterState> newest, String nodeId) {
         // Once for a request, also one for the catalog.
         AtomicReference<@Nullable ClusterState> read = new AtomicReference<>();
@@ -46,7 +46,7 @@ interface RegistryRights {
             read.set(state);
             Node node = state.nodes().get(nodeId);
             if (node == null) {
-                return Optional.of("this node is not in the cluster any more");
+                return Optional.of("this node is no longer a member of the cluster");
             }
             String granted = node.getSpec().getAnnotations().getLabelsOrDefault(NODE_LABEL, "");
             String needed = change ? "push" : "pull";
@@ -59,9 +59,9 @@ interface RegistryRights {
                                             task.getSpec().getContainer().getImage(), repository)))) {
                 return Optional.empty();
             }
-            return Optional.of("a worker may only pull the images of its tasks; to let it " + needed + " " + repository
-                    + " and all others: docker node update --label-add " + NODE_LABEL + "=" + needed + " "
-                    + Lookup.nodeName(node));
+            return Optional.of("a worker may only pull the images of its tasks; to allow it to " + needed + " "
+                    + repository + " and all other repositories, run: docker node update --label-add " + NODE_LABEL
+                    + "=" + needed + " " + Lookup.nodeName(node));
         };
     }
 }

@@ -11,7 +11,7 @@ import io.skep.wire.RegistryImages;
 import io.skep.wire.UpdateRegistry;
 import java.util.Map;
 
-/** Changes of what the names in the cluster's registry stand for. */
+/** Accesses the registry's entries in the cluster state: its settings, tags and manifests. */
 final class RegistryTable {
     /** Entries are replicated by Raft and held in the memory of every manager. */
     private static final int ANNOTATIONS_LENGTH_MAX = 2048;

@@ -21,11 +21,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way from any manager to the containers of tasks on other nodes: what is asked about one that is not here goes to
- * the node that has it, which answers as on its own socket.
+ * Routes requests for the containers of tasks on other nodes: any manager forwards them to the node that runs the
+ * container, which responds as on its own socket.
  *
- * <p>The id of a process in a container ({@code docker exec}) gets the id of its node in front of it, so that the next
- * question about it finds the way on any manager.
+ * <p>An exec ID is prefixed with the ID of its node, so that any manager can route later requests for it.
  */
 final class RemoteContainers implements Router.Detour {
 
@@ -39,7 +38,7 @@ final class RemoteContainers implements Router.Detour {
         this.engine = engine;
     }
 
-    /** Where a request goes: a node, and the id that it knows the container or process by. */
+    /** The destination of a request: a node, and the container or exec ID on that node. */
     private record Target(Node node, String id) {}
 
     @Override
@@ -175,8 +174,8 @@ final class RemoteContainers implements Router.Detour {
             // Not found, as "docker inspect" is to look for a task of that name then.
             throw new ApiException(
                     404,
-                    "the container is on node " + name + ", which no manager can ask for it: it is cut off, or runs an"
-                            + " older Skep. Ask its engine itself, with docker -H ssh://" + name);
+                    "the container is on node " + name + ", which is unreachable or runs an older Skep version;"
+                            + " connect to that node directly with docker -H ssh://" + name);
         }
         Reply reply = ForwardedCall.reply(asked, call, node, name);
         return reply instanceof Reply.Whole whole
@@ -198,6 +197,6 @@ final class RemoteContainers implements Router.Detour {
                 && created.get("Id") instanceof String id) {
             return Reply.json(reply.status(), JsonOut.object(out -> out.text("Id", nodeId + NODE_END + id)));
         }
-        throw new IOException("the node made a process and did not name it");
+        throw new IOException("the node's exec create response has no Id");
     }
 }

@@ -6,7 +6,7 @@ import io.skep.wire.NodeRequest;
 import io.skep.wire.Registry;
 import java.io.IOException;
 
-/** The port through which a node that keeps no images of the cluster's registry reaches a manager that does. */
+/** The interface through which a node without registry storage reaches a manager that has it. */
 public interface RemoteRegistry {
     /** Where such a manager says how the registry is set up; others refuse. */
     String SETTINGS = "/settings";

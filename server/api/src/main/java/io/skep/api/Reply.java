@@ -7,23 +7,23 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a request is answered. */
+/** The response to an API request. */
 sealed interface Reply {
     int status();
 
     /**
-     * A whole answer.
+     * A response whose body is fully in memory.
      *
-     * @param contentType the exact header value, or empty for an answer without body
-     * @param headers further headers
+     * @param contentType the exact header value, or empty for a response without a body
+     * @param headers additional headers
      */
     record Whole(int status, String contentType, ByteString body, Map<String, String> headers) implements Reply {}
 
     /**
-     * An answer that is written while it comes into being; status and headers go out at once.
+     * A response whose body is streamed. The status and headers are sent immediately.
      *
-     * @param headers further headers
-     * @param body writes it, and returns when it ends
+     * @param headers additional headers
+     * @param body writes the body and returns when it ends
      */
     record Streamed(int status, String contentType, Map<String, String> headers, StreamBody body) implements Reply {
         Streamed(int status, String contentType, StreamBody body) {
@@ -32,9 +32,10 @@ sealed interface Reply {
     }
 
     /**
-     * The connection becomes a stream in both directions.
+     * A response that hijacks the connection for a bidirectional stream.
      *
-     * @param body begins the stream and returns when it is over; what it throws before it began is answered as ever
+     * @param body starts the stream and returns when it ends; an exception before the start becomes a normal error
+     *     response
      */
     record Duplex(DuplexBody body) implements Reply {
         @Override
@@ -43,13 +44,13 @@ sealed interface Reply {
         }
     }
 
-    /** Serves a stream in both directions. */
+    /** Serves a hijacked connection. */
     @FunctionalInterface
     interface DuplexBody {
         void serve(DuplexStream stream) throws Exception;
     }
 
-    /** Writes a streamed answer. */
+    /** Writes the body of a streamed response. */
     @FunctionalInterface
     interface StreamBody {
         void writeTo(ResponseStream out) throws IOException, InterruptedException;

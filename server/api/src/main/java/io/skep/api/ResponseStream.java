@@ -2,7 +2,7 @@ package io.skep.api;
 
 import java.io.IOException;
 
-/** The body of an answer that is written piece by piece. */
+/** A response body that is written in chunks. */
 interface ResponseStream {
     /**
      * Sends a piece at once and returns when the connection took it.

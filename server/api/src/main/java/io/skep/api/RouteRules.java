@@ -5,22 +5,22 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What each endpoint asks of its caller, in one table. An endpoint that is not in it is for administrators.
+ * The permission that each endpoint requires. An endpoint that is not listed requires the admin role.
  *
- * <p>This is the door. What is behind it is decided by object: lists and searches see what the caller may see
- * ({@link CallerCluster}), commands are checked where they are given and where they are carried out, and containers are
- * found by their tasks ({@link Guard}).
+ * <p>This is only the first check. Objects are authorized separately: reads are filtered ({@link CallerCluster}),
+ * commands are checked on the receiving manager and on the leader, and containers are authorized through their tasks
+ * ({@link Guard}).
  */
 final class RouteRules {
-    /** What it takes to call an endpoint. */
+    /** The permission required to call an endpoint. */
     enum Need {
         /** Nothing: clients ask for the version of the API before they do anything. */
         NOTHING(Role.NONE),
-        /** To see something in the cluster. */
+        /** Read access to cluster objects. */
         SEE(Role.VIEWER),
-        /** To change something in the cluster. */
+        /** Write access to cluster objects. */
         OPERATE(Role.OPERATOR),
-        /** To change something, in a container that leads nowhere else. */
+        /** Access to the processes and files of a container that has no privileges beyond its stack. */
         WORK_INSIDE(Role.OPERATOR),
         ADMINISTER(Role.ADMIN);
 
@@ -192,7 +192,7 @@ final class RouteRules {
     private static void put(Need need, String... routes) {
         for (String route : routes) {
             if (TABLE.put(route, need) != null) {
-                throw new IllegalStateException(route + " is in the table twice");
+                throw new IllegalStateException("duplicate route " + route);
             }
         }
     }

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The endpoints of the API by method and path, and how versions and refusals are answered. */
+/** Dispatches requests to endpoints by method and path, checks the API version and maps errors to responses. */
 final class Router {
     /** Carries the API version of a forwarded request; an older node ignores it and answers in its newest version. */
     static final String VERSION_HEADER = "Skep-Api-Version";
 
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
-    /** {@code /v2/} is no version of this API, but the door of registries. */
+    /** {@code /v2/} is no version of this API, but the prefix of the registry API. */
     private static final Pattern VERSIONED = Pattern.compile("/v(?!2/)([0-9]+(?:\\.[0-9]+)?)(/.*)");
 
     private static final Pattern PARAMETER = Pattern.compile("\\{([a-z]+)(\\.\\.\\.)?\\}");
@@ -34,20 +34,20 @@ final class Router {
     private Detour detour = (_, _) -> null;
     private ApiVersion minimum = ApiVersion.OLDEST;
 
-    /** Answers one kind of request. */
+    /** Handles the requests of one route. */
     @FunctionalInterface
     interface Endpoint {
         Reply answer(Call call) throws Exception;
     }
 
     /**
-     * What is asked of a request beside its parameters.
+     * The routing details of a request.
      *
-     * @param route the endpoint as it was added, such as {@code GET /services/{id}}
+     * @param route the route as registered, such as {@code GET /services/{id}}
      */
     record Asked(String route, String path, String query, Input input, Endpoint endpoint) {}
 
-    /** Answers requests that are not for the endpoints of this node. */
+    /** Runs before the endpoint and may respond in its place, for example to deny or forward the request. */
     @FunctionalInterface
     interface Detour {
         /** Returns null when the endpoint is to answer as ever. */
@@ -146,16 +146,16 @@ final class Router {
             case EngineException e -> Refusals.reply(e);
             case InterruptedException _ -> {
                 Thread.currentThread().interrupt();
-                yield Reply.error(503, "the engine is stopping");
+                yield Reply.error(503, "the daemon is shutting down");
             }
             default -> {
-                LOG.error("{} {} failed", method, pathOf(uri), cause);
+                LOG.error("api: {} {} failed", method, pathOf(uri), cause);
                 yield Reply.error(500, Refusals.internalError(cause));
             }
         };
     }
 
-    /** How an endpoint gets what comes after the head of a request. */
+    /** The way an endpoint receives its input: buffered, streamed or as a hijacked connection. */
     enum Input {
         WHOLE,
         STREAMED,
@@ -163,10 +163,10 @@ final class Router {
     }
 
     /**
-     * What a request is for.
+     * The route that a request matches.
      *
-     * @param route the endpoint as it was added, such as {@code GET /services/{id}}
-     * @param about the parameters in the path
+     * @param route the route as registered, such as {@code GET /services/{id}}
+     * @param about the values of the path parameters
      */
     record Aim(String route, List<String> about) {}
 

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** All endpoints of the API. */
+/** Assembles the routers of the API from all endpoints. */
 final class Routes {
     private Routes() {}
 

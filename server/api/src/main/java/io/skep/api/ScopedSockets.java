@@ -14,11 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sockets of this node for programs that may do less than an administrator: one for each subject of a rule that
- * names a socket, as long as there is one.
+ * Maintains this node's scoped API sockets: one for each {@code socket:} subject in the access rules.
  *
- * <p>Each has a folder of its own, which is what a container mounts: the file in it is another one after each start.
- * Safe for use by several threads.
+ * <p>Each socket has its own directory. Containers mount the directory, because the socket file is recreated on every
+ * start. Thread-safe.
  */
 final class ScopedSockets {
     private static final Logger LOG = LoggerFactory.getLogger(ScopedSockets.class);
@@ -28,7 +27,7 @@ final class ScopedSockets {
     private final Map<String, Channel> open = new HashMap<>();
     private volatile Set<String> wanted = Set.of();
 
-    /** Begins to listen. */
+    /** Opens a listener on a scoped socket. */
     @FunctionalInterface
     interface Opener {
         Channel listen(ListenAddress.Scoped address) throws IOException;
@@ -68,9 +67,10 @@ final class ScopedSockets {
                     folder.resolve(subject.substring(Rights.SOCKET.length())).resolve("docker.sock");
             try {
                 open.put(subject, opener.listen(new ListenAddress.Scoped(path, subject)));
-                LOG.info("API listens on {} for {}", path, subject);
+                LOG.info("api: listening on {} for {}", path, subject);
             } catch (IOException e) {
-                LOG.error("There is no socket for {} until the next start: {}", subject, e.getMessage());
+                LOG.error(
+                        "api: failed to create the socket for {}; restart skepd to retry: {}", subject, e.getMessage());
             }
         }
     }

@@ -5,7 +5,7 @@ import io.skep.wire.ConfigSpec;
 import io.skep.wire.Secret;
 import io.skep.wire.SecretSpec;
 
-/** Secrets and configs to and from JSON. The data of a config is shown, that of a secret never. */
+/** Maps secrets and configs to and from JSON. Config data is written; secret data never is. */
 final class SecretJson {
     private SecretJson() {}
 

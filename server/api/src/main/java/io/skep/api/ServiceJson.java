@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Services to JSON, and the wishes for a service from JSON. */
+/** Writes services as JSON and parses service specs. */
 final class ServiceJson {
     private static final Duration DELAY_DEFAULT =
             Duration.newBuilder().setSeconds(5).build();
@@ -31,11 +31,11 @@ final class ServiceJson {
     private ServiceJson() {}
 
     /**
-     * How far a service is.
+     * The task counts of a service.
      *
-     * @param running tasks that run
-     * @param desired tasks that should run
-     * @param completed tasks of a job that are done
+     * @param running running tasks
+     * @param desired tasks that should be running
+     * @param completed completed tasks of a job
      */
     record Progress(long running, long desired, long completed) {}
 
@@ -98,7 +98,7 @@ final class ServiceJson {
     }
 
     /**
-     * Reads the wishes for a service. A missing mode is one replica, a missing name a made one.
+     * Parses a service spec. The mode defaults to one replica, and a missing name is generated.
      *
      * @throws ApiException 400 when a value is unknown or parts contradict each other
      */

@@ -9,8 +9,8 @@ import io.skep.wire.ServiceSpec;
 import java.util.Map;
 
 /**
- * The trial of the placeholders in a service: one that no task can fill in is refused before a task is stopped for one
- * that can never start. Filled in with made-up values, so what depends on the node may still fail there.
+ * Validates the templates in a service spec, so that an update does not stop a task for a replacement that can never
+ * start. It expands them with sample values, so a template that depends on the node may still fail there.
  */
 final class ServicePlaceholders {
     private static final String ID = "0123456789abcdefghijklmno";

@@ -6,7 +6,7 @@ import io.skep.engine.record.ContainerStats;
 import java.io.IOException;
 import java.time.Duration;
 
-/** What containers use: {@code docker stats} and {@code docker top}. */
+/** The endpoints of {@code docker stats} and {@code docker top}. */
 final class StatisticsEndpoints {
     private static final Duration PERIOD = Duration.ofSeconds(1);
 

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What managers can say and do about the containers of tasks on stock Docker Engines, which have no door for managers:
- * what the cluster knows of them, and their logs, as engines send those of services.
+ * Serves requests for task containers on Docker Engine nodes, which do not accept forwarded requests. Only inspect
+ * (from the cluster state) and logs (through the log broker) are supported.
  */
 final class StockContainers {
     private static final ContainerJson.More NOTHING_MORE =
@@ -27,11 +27,11 @@ final class StockContainers {
                         ContainerJson.inspect(out, KnownContainer.of(state, task), NOTHING_MORE, call.version())));
             case "GET /containers/{id}/logs" -> {
                 if (!call.query("until").isEmpty()) {
-                    throw refused(node, "the logs of its containers can be read with --since and --tail, not --until");
+                    throw refused(node, "container logs support --since and --tail, but not --until");
                 }
                 yield LogEndpoints.ofTask(call, cluster, task);
             }
-            default -> throw refused(node, "managers can only read the logs of its containers");
+            default -> throw refused(node, "managers can only read its container logs");
         };
     }
 
@@ -39,7 +39,7 @@ final class StockContainers {
         String name = Lookup.nodeName(node);
         return new ApiException(
                 501,
-                "the container is on node " + name + ", which runs a stock Docker Engine: " + reason
-                        + ". Ask its engine itself, with docker -H ssh://" + name);
+                "the container is on node " + name + ", which runs Docker Engine: " + reason
+                        + "; connect to that node directly with docker -H ssh://" + name);
     }
 }

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** How the output of containers is put on a connection. */
+/** Frames container output in Docker's raw or multiplexed stream format. */
 final class StreamFrames {
     static final int STDOUT = 1;
     static final int STDERR = 2;
@@ -68,7 +68,7 @@ final class StreamFrames {
         return framed.put(payload, 0, length).array();
     }
 
-    /** Passes on what a process writes, as far as the client asked for it. */
+    /** Forwards the output streams of a process that the client requested. */
     static final class Listener implements Output.Listener {
         private final ResponseStream out;
         private final boolean terminal;

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Feeds a process with what a client sends. */
+/** Forwards a client's input to the stdin of a process. */
 final class StreamInput {
     private static final Logger LOG = LoggerFactory.getLogger(StreamInput.class);
 
@@ -16,19 +16,19 @@ final class StreamInput {
         try {
             return stream.read();
         } catch (IOException e) {
-            LOG.debug("a client is gone: {}", e.getMessage());
+            LOG.debug("api: client disconnected: {}", e.getMessage());
             return null;
         }
     }
 
-    /** Takes input. */
+    /** The stdin of a process. */
     @FunctionalInterface
     interface Sink {
         /** Takes bytes; false when the process reads no more. */
         boolean feed(byte[] bytes, int offset, int length) throws IOException, InterruptedException;
     }
 
-    /** Tells a process that no more comes. */
+    /** Closes the stdin of a process. */
     @FunctionalInterface
     interface End {
         void run() throws InterruptedException;
@@ -63,9 +63,9 @@ final class StreamInput {
                     leaves.run();
                 }
             } catch (InterruptedException | IOException e) {
-                LOG.debug("input of a client ended: {}", e.toString());
+                LOG.debug("api: stdin stream ended: {}", e.toString());
             } catch (RuntimeException e) {
-                LOG.warn("input of a client could not be passed on", e);
+                LOG.warn("api: failed to forward stdin", e);
             }
         });
     }

@@ -32,11 +32,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The containers of the cluster's tasks, wherever they are, for {@code docker ps --filter scope=swarm}.
+ * Lists the task containers of all nodes, for {@code docker ps --filter scope=swarm}.
  *
- * <p>All nodes are asked at once. One that has not answered within {@link #PATIENCE} is not waited for: its containers
- * are shown as the managers know them, and their status says so. Those of stock engines are always shown like that.
- * What the caller may not see is not in the state that is gone by.
+ * <p>Nodes are queried in parallel. If one does not respond within {@link #PATIENCE}, its containers are derived from
+ * the cluster state and their status says so. Containers on Docker Engine nodes always come from the cluster state.
+ * That state is already filtered to what the caller may see.
  */
 final class SwarmContainerList {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmContainerList.class);
@@ -57,10 +57,10 @@ final class SwarmContainerList {
     }
 
     /**
-     * What is to be said of a node.
+     * The result of querying one node.
      *
-     * @param containers what it answered, by id; null when it did not
-     * @param trouble why it did not, or empty when it never does
+     * @param containers its containers by ID, or null if there was no response
+     * @param trouble the reason for the missing response, or empty for a node that is never queried
      */
     private record Answer(@Nullable Map<String, Map<String, @Nullable Object>> containers, String trouble) {}
 
@@ -71,7 +71,7 @@ final class SwarmContainerList {
         }
         for (String key : List.of("before", "since")) {
             if (filters.values().has(key)) {
-                throw new ApiException(400, "invalid filter '" + key + "': it is not possible with scope=swarm");
+                throw new ApiException(400, "invalid filter '" + key + "': not supported with scope=swarm");
             }
         }
         ClusterAccess cluster = gate.cluster();
@@ -87,7 +87,7 @@ final class SwarmContainerList {
         List<Map<String, @Nullable Object>> shown = new ArrayList<>();
         Instant now = Instant.now();
         for (Map.Entry<String, List<Task>> node : tasks.entrySet()) {
-            Answer answer = answers.getOrDefault(node.getKey(), new Answer(null, "its node was removed"));
+            Answer answer = answers.getOrDefault(node.getKey(), new Answer(null, "node was removed"));
             for (Task task : node.getValue()) {
                 Map<String, @Nullable Object> container = answer.containers() == null
                         ? known(KnownContainer.of(state, task), filters, all, answer.trouble(), now, call.version())
@@ -142,14 +142,14 @@ final class SwarmContainerList {
     }
 
     private static Answer answer(Node node, Future<Answer> asked) throws InterruptedException {
-        String silent = "node " + Lookup.nodeName(node) + " does not answer";
+        String silent = "node " + Lookup.nodeName(node) + " is not responding";
         if (asked.isCancelled()) {
             return new Answer(null, silent);
         }
         try {
             return asked.get();
         } catch (ExecutionException e) {
-            LOG.debug("{} was asked for its containers in vain", Lookup.nodeName(node), e.getCause());
+            LOG.debug("api: failed to list the containers of node {}", Lookup.nodeName(node), e.getCause());
             return new Answer(null, silent);
         }
     }
@@ -166,7 +166,7 @@ final class SwarmContainerList {
                     ? local.answer(RemoteContainers.question(query, version))
                     : RemoteContainers.ask(cluster, node, ContainerList.ROUTE, query, version);
             if (!(reply instanceof Reply.Whole whole) || reply.status() != 200) {
-                throw new IOException("the answer has status " + reply.status());
+                throw new IOException("unexpected status " + reply.status());
             }
             Map<String, Map<String, @Nullable Object>> containers = new LinkedHashMap<>();
             if (JsonTree.read(whole.body().toByteArray()) instanceof List<?> list) {
@@ -196,7 +196,7 @@ final class SwarmContainerList {
         }
         byte[] text = JsonOut.object(out -> ContainerJson.summary(out, record, null, now, version));
         if (!(JsonTree.read(text) instanceof Map<?, ?> fields)) {
-            throw new IOException("a container is no document");
+            throw new IOException("container summary is not a JSON object");
         }
         Map<String, @Nullable Object> container = Reply.fields(fields);
         if (!trouble.isEmpty()) {

@@ -43,7 +43,7 @@ final class SwarmEndpoints {
     private Cluster cluster() {
         Cluster cluster = gate.cluster().read().cluster();
         if (cluster == null) {
-            throw new ApiException(503, "the cluster is not set up yet; try again");
+            throw new ApiException(503, "the cluster is not initialized yet; try again");
         }
         return cluster;
     }
@@ -80,7 +80,7 @@ final class SwarmEndpoints {
         return Reply.json(JsonOut.string(id));
     }
 
-    /** Refuses, in Docker's words, pools without room for one subnet; what is no subnet at all is refused later. */
+    /** Rejects pools too small for one subnet, with Docker's messages. Invalid CIDRs are rejected later. */
     private static void checkPools(List<String> pools, int subnetPrefix) {
         if (subnetPrefix > SUBNET_PREFIX_MAX) {
             throw new ApiException(400, "subnet size is out of range: " + subnetPrefix);
@@ -146,7 +146,7 @@ final class SwarmEndpoints {
             try {
                 RootCertificateAuthority.load(wanted.getSigningCaCert(), wanted.getSigningCaKey());
             } catch (CredentialException e) {
-                throw new ApiException(400, "the new root cannot be used: " + e.getMessage());
+                throw new ApiException(400, "invalid root CA: " + e.getMessage());
             }
         }
         if (!wanted.getSigningCaCert().isEmpty()

@@ -11,11 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's own part in a cluster, as {@code docker swarm init|join|leave|unlock} and {@code docker info} see it.
- * Implemented by the daemon. Methods block the calling thread; a refusal is an {@link ApiException}.
+ * This node's swarm membership, as used by {@code docker swarm init|join|leave|unlock} and {@code docker info}.
+ * Implemented by the daemon. Methods block, and throw {@link ApiException} when a request is rejected.
  */
 public interface SwarmNode {
-    /** The states of a node, in the words of the API. */
+    /** The API's {@code LocalNodeState}. */
     enum LocalState {
         INACTIVE,
         PENDING,
@@ -25,13 +25,13 @@ public interface SwarmNode {
     }
 
     /**
-     * How this node stands.
+     * The swarm status of this node.
      *
-     * @param nodeId its id, empty while inactive
-     * @param nodeAddress the address it advertises, without port
-     * @param controlAvailable whether it is a manager that takes part in the quorum
-     * @param error why it is not active, or empty
-     * @param remoteManagers the managers it knows
+     * @param nodeId empty while inactive
+     * @param nodeAddress the advertised address, without port
+     * @param controlAvailable whether it is a manager that participates in the quorum
+     * @param error the reason it is not active, or empty
+     * @param remoteManagers the known managers
      */
     record Status(
             LocalState state,
@@ -45,7 +45,7 @@ public interface SwarmNode {
         }
     }
 
-    /** What {@code POST /swarm/init} asks for. */
+    /** The parameters of {@code POST /swarm/init}. */
     record InitRequest(
             String listenAddress,
             String advertiseAddress,
@@ -68,7 +68,7 @@ public interface SwarmNode {
         }
     }
 
-    /** What {@code POST /swarm/join} asks for. */
+    /** The parameters of {@code POST /swarm/join}. */
     record JoinRequest(
             String listenAddress,
             String advertiseAddress,

@@ -7,14 +7,14 @@ import io.skep.wire.Task;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the containers of tasks by what the cluster knows of them, wherever they are. */
+/** Resolves a container reference to a task on any node, using the cluster state. */
 final class TaskContainers {
     private TaskContainers() {}
 
     /**
-     * A container of a task.
+     * The container of a task.
      *
-     * @param id of the container, which is known once it has started
+     * @param id the container ID, which is known once the container has started
      */
     record Found(Task task, Node node, String id) {}
 
@@ -46,7 +46,7 @@ final class TaskContainers {
         Node node = state.nodes().get(task.getNodeId());
         if (node == null || idOf(task).isEmpty()) {
             throw new ApiException(
-                    404, "task " + name + " has no container yet; \"skep why " + name + "\" says what it waits for");
+                    404, "task " + name + " has no container yet; run \"skep why " + name + "\" for the reason");
         }
         return new Found(task, node, idOf(task));
     }

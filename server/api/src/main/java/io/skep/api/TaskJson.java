@@ -4,7 +4,7 @@ import io.skep.wire.ContainerStatus;
 import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
 
-/** Tasks to JSON. */
+/** Writes tasks as JSON. */
 final class TaskJson {
     private TaskJson() {}
 

@@ -2,7 +2,7 @@ package io.skep.api;
 
 import io.skep.wire.Task;
 
-/** Names of tasks, which also are those of their containers. */
+/** Formats task names, which are also the names of their containers. */
 final class TaskNames {
     private TaskNames() {}
 

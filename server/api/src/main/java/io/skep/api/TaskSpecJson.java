@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Task templates to and from JSON. What an older API version did not know yet is dropped on reading. */
+/** Maps task templates to and from JSON. Fields newer than the client's API version are ignored on input. */
 final class TaskSpecJson {
     private TaskSpecJson() {}
 

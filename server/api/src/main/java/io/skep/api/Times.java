@@ -14,7 +14,7 @@ import java.time.temporal.TemporalAccessor;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Points in time as parameters of requests. */
+/** Parses timestamps and durations in request parameters. */
 final class Times {
     private static final Pattern AGO_PART = Pattern.compile("(\\d{1,9}(?:\\.\\d{1,9})?)(h|ms|m|s|us)");
     private static final Pattern AGO = Pattern.compile("(?:" + AGO_PART + "){1,5}");
@@ -45,7 +45,8 @@ final class Times {
             return of(calendar(text));
         } catch (DateTimeException | NumberFormatException e) {
             throw new ApiException(
-                    400, "invalid value for " + name + ": \"" + text + "\" is neither seconds since 1970 nor RFC 3339");
+                    400,
+                    "invalid value for " + name + ": \"" + text + "\": expected a Unix timestamp or RFC 3339 time");
         }
     }
 

@@ -9,7 +9,9 @@ import io.skep.certs.TlsMaterial;
 import java.time.InstantSource;
 import javax.net.ssl.SSLException;
 
-/** TLS as the API serves it: 1.2 or 1.3, with a client certificate demanded where clients are verified. */
+/**
+ * Creates the API's server TLS contexts: TLS 1.2 or 1.3, with a required client certificate if clients are verified.
+ */
 public final class TlsContexts {
     private TlsContexts() {}
 

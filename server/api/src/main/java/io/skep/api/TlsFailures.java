@@ -4,7 +4,7 @@ import io.skep.certs.PeerRefusal;
 import java.nio.channels.ClosedChannelException;
 import java.util.Locale;
 
-/** Why a TLS handshake failed, in words that say what to do. */
+/** Describes TLS handshake failures for the log. */
 final class TlsFailures {
     private TlsFailures() {}
 
@@ -20,8 +20,8 @@ final class TlsFailures {
             case UNKNOWN_ISSUER -> "the client certificate was signed by an unknown CA" + details;
             case EXPIRED -> "the client certificate has expired" + details;
             case NOT_YET_VALID -> "the client certificate is not valid yet" + details;
-            case WRONG_PURPOSE -> "the client certificate is not meant for clients" + details;
-            case WRONG_NAME, INVALID -> "the client certificate cannot be used" + details;
+            case WRONG_PURPOSE -> "the client certificate is not valid for client authentication" + details;
+            case WRONG_NAME, INVALID -> "the client certificate is invalid" + details;
         };
     }
 
@@ -31,7 +31,7 @@ final class TlsFailures {
             String lower = text.toLowerCase(Locale.ROOT);
             // With TLS 1.3 some clients say it unencrypted, which the JDK does not expect.
             if (lower.contains("received fatal alert") || lower.contains("plaintext alert received")) {
-                return "the client refused this server's certificate or TLS version (" + text + ")";
+                return "the client rejected this server's certificate or TLS version (" + text + ")";
             }
             if (cause instanceof ClosedChannelException || lower.contains("connection reset")) {
                 return "the client closed the connection during the handshake";

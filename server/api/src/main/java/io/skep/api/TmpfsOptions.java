@@ -4,9 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The options of a tmpfs mount, which nodes get as the JSON text of a list of lists: {@code [["noexec"],["uid","1"]]}.
- */
+/** Encodes tmpfs mount options, which nodes receive as a JSON list of lists: {@code [["noexec"],["uid","1"]]}. */
 final class TmpfsOptions {
     private TmpfsOptions() {}
 
@@ -30,7 +28,7 @@ final class TmpfsOptions {
                     || parts.isEmpty()
                     || parts.size() > 2
                     || !parts.stream().allMatch(String.class::isInstance)) {
-                throw new ApiException(400, "invalid TmpfsOptions: each option is a list of a name and maybe a value");
+                throw new ApiException(400, "invalid TmpfsOptions: expected each option to be [name] or [name, value]");
             }
         }
         return JsonOut.tree(options);

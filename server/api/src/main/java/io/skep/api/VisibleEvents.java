@@ -10,7 +10,7 @@ import io.skep.wire.Node;
 import io.skep.wire.Task;
 import java.util.function.Predicate;
 
-/** The events that one caller may hear of: those of its objects, and of the containers of its tasks. */
+/** Selects the events that one caller may see: those of objects in their scope and of their tasks' containers. */
 final class VisibleEvents implements Predicate<ClusterEvent> {
     /** The engine sets it on containers of tasks, whatever a service asks for. */
     private static final String TASK_LABEL = "com.docker.swarm.task.id";

@@ -6,7 +6,7 @@ import io.skep.engine.volume.Volumes;
 import java.util.List;
 import java.util.Map;
 
-/** {@code /volumes}: those of this node's engine. */
+/** {@code /volumes}: the volumes of the local engine. */
 final class VolumeEndpoints {
     private static final String ANONYMOUS = "com.docker.volume.anonymous";
 
@@ -57,7 +57,7 @@ final class VolumeEndpoints {
         volumes().require(call.path("name"));
         throw new ApiException(
                 400,
-                "only cluster volumes can be updated, and this engine has none; remove the volume and make it anew");
+                "only cluster volumes can be updated, and Skep does not support them; remove and recreate the volume");
     }
 
     private Reply remove(Call call) {

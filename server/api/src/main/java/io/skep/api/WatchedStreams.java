@@ -5,8 +5,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends what streams to or from a caller as soon as they may no longer have it: what it is about can get other labels,
- * or be moved into another stack, while the rules stay as they are.
+ * Rechecks authorization for each chunk of a stream and ends the stream when access is lost. An object can be
+ * relabelled or moved to another stack without any change to the rules.
  */
 final class WatchedStreams {
     private WatchedStreams() {}
@@ -31,7 +31,7 @@ final class WatchedStreams {
 
     private static void require(BooleanSupplier allowed) throws IOException {
         if (!allowed.getAsBoolean()) {
-            throw new IOException("its caller may no longer see this");
+            throw new IOException("the caller no longer has access to this stream");
         }
     }
 

@@ -22,8 +22,8 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
 /**
- * Lets a connection that is taken over speak WebSocket (RFC 6455): bytes on the inside, frames on the outside. An empty
- * write, which is how such a connection ends, says goodbye.
+ * Adds WebSocket framing (RFC 6455) to a hijacked connection. An empty write, which marks the end of a hijacked stream,
+ * sends a close frame.
  */
 final class WebSocketFrames extends ChannelDuplexHandler {
     /** By which a server shows that it has understood, RFC 6455 1.3. */
@@ -49,7 +49,7 @@ final class WebSocketFrames extends ChannelDuplexHandler {
             byte[] hash = MessageDigest.getInstance("SHA-1").digest((key + MAGIC).getBytes(StandardCharsets.US_ASCII));
             return Base64.getEncoder().encodeToString(hash);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-1", e);
+            throw new IllegalStateException("SHA-1 is unavailable", e);
         }
     }
 
@@ -59,7 +59,7 @@ final class WebSocketFrames extends ChannelDuplexHandler {
             case PingWebSocketFrame ping -> {
                 var _ = context.writeAndFlush(new PongWebSocketFrame(ping.content()));
             }
-            // Whoever says goodbye hears it, too, and both sides are over.
+            // Echo the close frame, then close the connection.
             case CloseWebSocketFrame close -> {
                 var _ = context.writeAndFlush(close).addListener(ChannelFutureListener.CLOSE);
             }

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** {@code /skep/why/NAME}: why a service, a task or a node is as it is. Docker has nothing like it. */
+/** {@code /skep/why/NAME}: explains the state of a service, task or node. A Skep extension. */
 final class WhyEndpoints {
     private static final Set<String> TYPES = Set.of("", "service", "task", "node");
 
@@ -43,7 +43,7 @@ final class WhyEndpoints {
     private Reply explain(Call call) {
         String type = call.query("type");
         if (!TYPES.contains(type)) {
-            throw new ApiException(400, "type \"" + type + "\" is unknown: give service, task or node");
+            throw new ApiException(400, "invalid type \"" + type + "\": expected service, task or node");
         }
         ClusterState state = gate.cluster().read();
         ClusterState seen = sight.apply(state);
@@ -85,8 +85,7 @@ final class WhyEndpoints {
         }
         throw new ApiException(
                 404,
-                "no " + (type.isEmpty() ? "service, task or node" : type) + " is called " + name
-                        + nearest(state, name));
+                "no such " + (type.isEmpty() ? "service, task or node" : type) + ": " + name + nearest(state, name));
     }
 
     private static String nearest(ClusterState state, String name) {

@@ -1,4 +1,4 @@
-/** The Docker Engine HTTP API: routes, JSON, streams and TLS. */
+/** The Docker Engine HTTP API server: listeners, connections, TLS and route assembly. */
 @NullMarked
 package io.skep.api;
 

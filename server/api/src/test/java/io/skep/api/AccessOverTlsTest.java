@@ -71,13 +71,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every endpoint, asked over mutual TLS by people of each role about what is theirs, another's, and nobody's. */
+/** Calls every endpoint over mutual TLS with each role, for the caller's own, another stack's and missing objects. */
 class AccessOverTlsTest {
     /** People by their role; both in the middle have it in the stack shop only. */
     private static final Map<String, Role> PEOPLE =
             Map.of("nobody", Role.NONE, "vera", Role.VIEWER, "otto", Role.OPERATOR, "root", Role.ADMIN);
 
-    private static final String REFUSED = "may not do this";
+    private static final String REFUSED = " may not ";
 
     @TempDir
     static Path folder;
@@ -227,7 +227,7 @@ class AccessOverTlsTest {
                 .build();
     }
 
-    /** An answer, as far as it says something. */
+    /** The status and body of a response. */
     private record Answer(int status, String body) {
         boolean isRefused() {
             return status == 403 && (body.isEmpty() || body.contains(REFUSED));
@@ -387,7 +387,7 @@ class AccessOverTlsTest {
     @Test
     void theNewestContainersAreForAdministrators() throws Exception {
         String last = "GET /containers/json?limit=1&";
-        assertThat(ask("otto", last, "").body()).contains(REFUSED, "use name, label or id");
+        assertThat(ask("otto", last, "").body()).contains(REFUSED, "filter by name, label or id");
         assertThat(ask("otto", "GET /containers/json?limit=0&", "").isRefused()).isFalse();
         assertThat(ask("root", last, "").isRefused()).isFalse();
     }
@@ -398,7 +398,7 @@ class AccessOverTlsTest {
         NODE.cluster = null;
         try {
             for (String route : List.of("GET /distribution/{name...}/json", "POST /auth")) {
-                assertThat(ask("otto", route, "web").body()).as(route).contains("ask a manager of the cluster");
+                assertThat(ask("otto", route, "web").body()).as(route).contains("connect to a manager");
                 assertThat(ask("root", route, "web").status()).as(route).isNotEqualTo(403);
             }
         } finally {
@@ -569,6 +569,7 @@ class AccessOverTlsTest {
     void aRevokedCertificateIsGoodForNothing() throws Exception {
         assertThat(ask("gone", "GET /_ping", ""))
                 .isEqualTo(new Answer(
-                        403, "{\"message\":\"the certificate of gone" + " was revoked: ask for a new one\"}"));
+                        403,
+                        "{\"message\":\"access denied: the certificate of gone was revoked; request a new one\"}"));
     }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The server at the level of bytes. */
+/** Tests the server with raw HTTP. */
 class ApiServerTest {
     @TempDir
     Path folder;
@@ -177,7 +177,7 @@ class ApiServerTest {
         String answer = talk("POST /swarm/init HTTP/1.1\r\nConnection: close\r\nContent-Type: application/json\r\n"
                 + "Content-Length: " + length + "\r\n\r\n" + " ".repeat(length));
 
-        assertThat(answer).startsWith("HTTP/1.1 413").contains("larger than the 8388608 bytes");
+        assertThat(answer).startsWith("HTTP/1.1 413").contains("larger than the limit of 8388608 bytes");
     }
 
     @Test
@@ -195,7 +195,7 @@ class ApiServerTest {
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
                     .isEqualTo("rw-rw----");
             assertThatThrownBy(() -> server.listen(new ListenAddress.Unix(socket, "")))
-                    .hasMessageContaining("another process listens on it");
+                    .hasMessageContaining("socket is in use by another process");
         }
         try (var stale = java.nio.channels.ServerSocketChannel.open(java.net.StandardProtocolFamily.UNIX)) {
             stale.bind(java.net.UnixDomainSocketAddress.of(socket));
@@ -208,7 +208,7 @@ class ApiServerTest {
     void unknownGroupIsNamed() {
         assertThatThrownBy(() -> server.listen(new ListenAddress.Unix(folder.resolve("x.sock"), "no-such-group")))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("there is no group 'no-such-group'");
+                .hasMessageContaining("group 'no-such-group' not found");
     }
 
     @Test
@@ -222,7 +222,7 @@ class ApiServerTest {
     @Test
     void descriptorThatIsNoSocketIsRefused() {
         assertThatThrownBy(() -> server.listen(new ListenAddress.Descriptor(9_999, null)))
-                .hasMessageContaining("no such descriptor");
+                .hasMessageContaining("file descriptor was not inherited");
     }
 
     private static String get(String path, String headers) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** What API 1.48 to 1.52 added and removed, against a real engine. Older versions keep their shapes. */
+/** Tests the changes of API 1.48 to 1.52 against a real engine, and that older versions keep their formats. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(240)
 class ApiVersionsTest {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** What the builder keeps for builds to come, here and in registries, with the real docker command line. */
+/** Tests the local and registry build caches with the real docker CLI. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(240)
 class BuildCacheTest {

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What buildx and compose ask beside a plain build, against a real engine. */
+/** Tests the requests that buildx and compose make beyond a plain build, against a real engine. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(240)
 class BuildClientsTest {

@@ -13,7 +13,7 @@ import java.time.InstantSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is left of a build when its engine ends before it. */
+/** Tests the cleanup after an engine stops during a build. */
 @Timeout(120)
 class BuildLeftoversTest {
     @Test

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** What steps of a build do with files and mounts, and what is kept of them, on a real engine. */
+/** Tests file operations, mounts and caching of build steps on a real engine. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(240)
 class BuildStepsTest {

@@ -10,8 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What clients of Docker send that is easily answered otherwise than dockerd does. The same requests go to Skep and to
- * a stock Docker Engine; both have an image bb of busybox.
+ * Client requests whose responses could easily differ from dockerd's. They are sent to both Skep and Docker Engine,
+ * each of which has a busybox image named bb.
  */
 public final class ClientRequests {
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Which nodes are asked to build for a platform. */
+/** Tests the selection of build nodes for a platform. */
 class ClusterBoardsTest {
     private final FakeNode self = new FakeNode();
 

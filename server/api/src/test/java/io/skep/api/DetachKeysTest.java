@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** The keys that let a client leave, however they are cut into pieces. */
+/** Tests detach key detection for any chunking of the input. */
 class DetachKeysTest {
     private static String pass(DetachKeys keys, String typed) {
         return new String(keys.pass(typed.getBytes(StandardCharsets.US_ASCII)), StandardCharsets.US_ASCII);

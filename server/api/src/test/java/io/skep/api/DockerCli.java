@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A docker command line of this machine, pointed at one server.
+ * A docker CLI on this host, configured for one server.
  *
- * @param program path of the command
+ * @param program the path of the binary
  */
 record DockerCli(String program, Map<String, String> environment) {
     /** Returns the commands that this machine has: the newest and, where there is one, that of the distribution. */
@@ -30,7 +30,7 @@ record DockerCli(String program, Map<String, String> environment) {
         return new DockerCli(program, Map.of("DOCKER_HOST", "unix://" + socket));
     }
 
-    /** What a command did. */
+    /** The exit code and output of a command. */
     record Result(int exit, String out, String err) {}
 
     Result run(String... arguments) throws IOException, InterruptedException {

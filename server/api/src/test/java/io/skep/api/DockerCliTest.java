@@ -414,8 +414,8 @@ class DockerCliTest {
     void whatIsNotThereNamesItself(String program) throws Exception {
         DockerCli docker = docker(program);
 
-        assertThat(docker.run("ps").err()).contains("This node runs no containers");
-        assertThat(docker.run("pull", "busybox").err()).contains("This node runs no containers");
+        assertThat(docker.run("ps").err()).contains("this node has no container engine");
+        assertThat(docker.run("pull", "busybox").err()).contains("this node has no container engine");
         assertThat(docker.run("service", "create", "-d", "--name", "web", "busybox")
                         .err())
                 .contains("could not be accessed on a registry");

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Containers by the real docker command line, against a real engine on a containerd of its own. */
+/** Tests containers with the real docker CLI, against a real engine with its own containerd. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 class DockerContainersTest {

@@ -16,12 +16,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Which events a stream tells, by their time. */
+/** Tests the selection of events by time and type. */
 @Timeout(20)
 class EventEndpointsTest {
     private final EventBuffer events = new EventBuffer();
 
-    /** A client that keeps the lines it is sent. */
+    /** A client that collects the lines it receives. */
     private static final class Client implements ResponseStream {
         final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
         final CompletableFuture<Runnable> end = new CompletableFuture<>();

@@ -57,8 +57,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster in memory: the real control loop and store behind the port, with agents that move each task to what it
- * should be. There is one manager and no log but that of the store.
+ * An in-memory cluster with the real control loop and store, and fake agents that move each task to its desired state.
+ * It has one manager and no Raft log.
  */
 final class FakeCluster implements ClusterAccess, AutoCloseable {
     static final String MANAGER_ID = "managernodexxxxxxxxxxxxxx";

@@ -11,7 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A node whose state the test sets, and that remembers what it was asked. */
+/** A node whose state the test sets and that records its requests. */
 final class FakeNode implements SwarmNode {
     volatile Status status = new Status(LocalState.INACTIVE, "", "", false, "", List.of());
     volatile @Nullable ClusterAccess cluster;

@@ -31,6 +31,6 @@ class FiltersTest {
     void aPatternThatTakesForEverIsRefused() {
         assertThatThrownBy(() -> matches("x*".repeat(8) + "y", "x".repeat(60)))
                 .isInstanceOf(ApiException.class)
-                .hasMessageContaining("the pattern takes too long");
+                .hasMessageContaining("pattern is too expensive");
     }
 }

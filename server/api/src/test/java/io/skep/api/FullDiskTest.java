@@ -12,7 +12,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Containers and builds on a disk that gets full and has room again. */
+/** Tests containers and builds on a disk that fills up and is freed again. */
 @Timeout(120)
 class FullDiskTest {
     private static final long FREE_BYTES_MIN = 30 << 20;

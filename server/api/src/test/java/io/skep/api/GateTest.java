@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What requests get where the cluster cannot be reached, and how refusals read. */
+/** Tests the responses when the cluster is unavailable, and the format of errors. */
 class GateTest {
     @TempDir
     Path folder;
@@ -138,10 +138,10 @@ class GateTest {
                 "GET|/plugins?filters={\"x\":[\"1\"]}|400|invalid filter 'x'",
                 "GET|/swarm|200|\"DefaultAddrPool\":[\"10.0.0.0/8\"],\"SubnetSize\":24",
                 "GET|/events?since=5&until=3|400|cannot be after",
-                "GET|/events?since=x|400|neither seconds since 1970 nor RFC 3339",
+                "GET|/events?since=x|400|expected a Unix timestamp or RFC 3339 time",
                 "GET|/networks/nope|404|network nope not found",
-                "POST|/containers/a/start|503|This node runs no containers",
-                "GET|/distribution/a/b:c/json|503|This node runs no containers",
+                "POST|/containers/a/start|503|this node has no container engine",
+                "GET|/distribution/a/b:c/json|503|this node has no container engine",
                 "DELETE|/_ping|404|page not found",
                 "GET|/nodes/|404|page not found"
             })

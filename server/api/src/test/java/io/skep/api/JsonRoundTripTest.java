@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Objects of the cluster to JSON and back. */
+/** Tests the JSON round trip of cluster objects. */
 @Tag("parser")
 class JsonRoundTripTest {
     private static final String SERVICE = """
@@ -123,7 +123,7 @@ class JsonRoundTripTest {
 
     @Test
     void deepNestingIsRefused() {
-        assertThatThrownBy(() -> JsonIn.parse(bytes("[".repeat(100_000)))).hasMessageContaining("nested more than");
+        assertThatThrownBy(() -> JsonIn.parse(bytes("[".repeat(100_000)))).hasMessageContaining("nesting exceeds");
     }
 
     @Test

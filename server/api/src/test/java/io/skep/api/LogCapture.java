@@ -8,7 +8,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** What is logged while it is open: the log of tests goes to the standard streams. */
+/** Captures log output while it is open. Tests log to the standard streams. */
 final class LogCapture implements AutoCloseable {
     private final PrintStream out = System.out;
     private final PrintStream err = System.err;

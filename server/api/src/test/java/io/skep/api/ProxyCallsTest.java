@@ -21,7 +21,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What Traefik, Portainer and Dozzle ask for, over a socket that was made for a viewer. */
+/** Tests the requests of Traefik, Portainer and Dozzle over a scoped socket with the viewer role. */
 class ProxyCallsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final AccessRule RULE = AccessRule.newBuilder()
@@ -115,7 +115,7 @@ class ProxyCallsTest {
             for (String line : FORBIDDEN.lines().toList()) {
                 SocketApi.Answer answer = ask(proxy, line, task);
                 assertThat(answer.status()).as(line + ": " + answer).isEqualTo(403);
-                assertThat(answer.body()).as(line).contains("socket:proxy may not do this: ");
+                assertThat(answer.body()).as(line).contains("socket:proxy may not perform this operation: ");
             }
         }
     }

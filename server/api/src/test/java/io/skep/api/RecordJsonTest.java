@@ -17,7 +17,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** Records of the engine to the JSON of the API and back. */
+/** Tests the JSON round trip of engine records. */
 class RecordJsonTest {
     private static <T extends Message> T read(String json, T empty, ApiVersion version) {
         return RecordJson.read(

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** The cluster's registry on a lone manager: the real docker command line, and what no good client sends. */
+/** Tests the cluster registry on a single manager, with the real docker CLI and with invalid requests. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 class RegistryTest {
@@ -154,10 +154,10 @@ class RegistryTest {
         HttpResponse<String> wrong =
                 send("POST", "/v2/a/blobs/uploads/?digest=" + other, "application/octet-stream", new byte[] {1, 2});
         assertThat(wrong.statusCode()).isEqualTo(400);
-        assertThat(wrong.body()).contains("DIGEST_INVALID", "the 2 bytes that were sent are not those of " + other);
+        assertThat(wrong.body()).contains("DIGEST_INVALID", "the 2 uploaded bytes do not match " + other);
 
         assertThat(putManifest("a", "1", manifest(other, 5, "")).body())
-                .contains("the manifest names " + other + ", which was not sent to the repository a");
+                .contains("manifest references " + other + ", which was not uploaded to repository a");
         assertThat(putManifest("a", "1", "{").statusCode()).isEqualTo(400);
         assertThat(send("GET", "/v2/A/tags/list", "", new byte[0]).body()).contains("NAME_INVALID");
         assertThat(send("GET", "/v2/a/manifests/none", "", new byte[0]).body()).contains("MANIFEST_UNKNOWN");
@@ -227,7 +227,7 @@ class RegistryTest {
             Thread.ofVirtual().start(() -> redirect(other));
             assertThat(docker.run("pull", "localhost:" + other.getLocalPort() + "/blog/app:1")
                             .err())
-                    .contains("may not redirect to the cluster's registry");
+                    .contains("to the cluster registry are not allowed");
         }
     }
 
@@ -280,7 +280,7 @@ class RegistryTest {
                         .firstValue("Content-Type"))
                 .contains(MANIFEST);
 
-        assertRejected(putManifest("spec", "2", manifest(config, 3, "")), 400, "a size of 3 bytes, but it has 2");
+        assertRejected(putManifest("spec", "2", manifest(config, 3, "")), 400, "declares 3 bytes, actual size is 2");
         assertRejected(
                 putManifest("spec", "2", manifest(Digests.of(new byte[1]), 2, "")), 400, "MANIFEST_BLOB_UNKNOWN");
         assertRejected(putManifest("spec", "-2", manifest(config, 2, "")), 400, "invalid tag");

@@ -45,8 +45,9 @@ class ScopedSocketsTest {
 
             docker.ok("service", "ls");
             docker.ok("node", "ls");
-            assertThat(docker.run("node", "rm", "board2").toString()).contains("socket:traefik may not do this");
-            assertThat(docker.run("swarm", "join-token", "worker").toString()).contains("it is for administrators");
+            assertThat(docker.run("node", "rm", "board2").toString())
+                    .contains("socket:traefik may not perform this operation");
+            assertThat(docker.run("swarm", "join-token", "worker").toString()).contains("it requires the admin role");
         }
     }
 

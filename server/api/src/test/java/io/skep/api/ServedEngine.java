@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A real engine in a folder of its own, and the API on a socket in it. */
+/** A real engine in its own directory, with the API on a unix socket there. */
 final class ServedEngine implements AutoCloseable {
     final Path folder;
     final Engine engine;

@@ -14,8 +14,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One engine's HTTP API over its unix socket, one connection per request, with a limit of time that holds whatever the
- * engine does: a stopped process accepts connections and never answers.
+ * An HTTP client for an engine's unix socket, with one connection per request. Its timeout also covers a stopped
+ * process, which accepts connections but never responds.
  */
 public final class SocketApi {
     private static final ScheduledExecutorService CLOCK = Executors.newSingleThreadScheduledExecutor(
@@ -27,7 +27,7 @@ public final class SocketApi {
         this.socket = socket;
     }
 
-    /** Status and body of an answer. */
+    /** The status and body of a response. */
     public record Answer(int status, String body) {}
 
     /** The request did not leave this process. */

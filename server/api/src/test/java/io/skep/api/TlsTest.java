@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The API over mutual TLS with the real docker CLI, and what is said of handshakes that fail. */
+/** Tests the API over mutual TLS with the real docker CLI, and the logging of failed handshakes. */
 class TlsTest {
     @TempDir
     static Path certificates;
@@ -235,7 +235,7 @@ class TlsTest {
     void otherClientsAreRefusedAtTheHandshakeAndTheLogSaysWhy() throws Exception {
         assertThat(refusal("expired")).contains("127.0.0.1").contains("the client certificate has expired");
         assertThat(refusal("foreign")).contains("the client certificate was signed by an unknown CA");
-        assertThat(refusal("wrong")).contains("the client certificate is not meant for clients");
+        assertThat(refusal("wrong")).contains("the client certificate is not valid for client authentication");
         assertThat(refusal("")).contains("the client sent no certificate");
     }
 
@@ -251,7 +251,7 @@ class TlsTest {
                                 certificates.resolve("other.pem").toString(),
                                 "https://127.0.0.1:" + address.getPort() + "/_ping");
                 assertThat(result.exit()).isNotZero();
-                assertThat(log.await("TLS handshake")).contains("the client refused this server's certificate");
+                assertThat(log.await("TLS handshake")).contains("the client rejected this server's certificate");
             }
         }
     }

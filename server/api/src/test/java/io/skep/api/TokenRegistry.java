@@ -26,8 +26,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
 /**
- * A real registry that sends its users to a token server, and this server: it knows bee, whose password is honey, and
- * gives her a token that stands for the password.
+ * A real registry with token authentication, and its token server. The server accepts the user bee with the password
+ * honey and issues a refresh token.
  */
 public final class TokenRegistry implements AutoCloseable {
     private static final String REFRESH_TOKEN = "wax";

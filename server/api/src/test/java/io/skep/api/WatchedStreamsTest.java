@@ -35,7 +35,7 @@ class WatchedStreamsTest {
 
         assertThatThrownBy(() -> watched.body().writeTo(client))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("may no longer see this");
+                .hasMessageContaining("no longer has access");
         assertThat(sent).isEqualTo(List.of("seen"));
     }
 }

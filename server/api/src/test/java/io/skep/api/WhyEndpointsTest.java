@@ -63,10 +63,10 @@ class WhyEndpointsTest {
     void whatIsNotThereIsRefusedWithTheNearestName() throws IOException {
         assertThat(api.send("GET", "/skep/why/borad1", "", PATIENCE))
                 .isEqualTo(new SocketApi.Answer(
-                        404, "{\"message\":\"no service, task or node is called borad1; did you mean board1?\"}"));
+                        404, "{\"message\":\"no such service, task or node: borad1; did you mean board1?\"}"));
         assertThat(api.send("GET", "/skep/why/board1?type=service", "", PATIENCE)
                         .status())
                 .isEqualTo(404);
-        assertThat(get("/skep/why/board1?type=thing")).contains("give service, task or node");
+        assertThat(get("/skep/why/board1?type=thing")).contains("expected service, task or node");
     }
 }

@@ -53,7 +53,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- All code here is generated: no checks, no warnings of ours. -->
+        <!-- All code here is generated: the project's checks and warnings are off. -->
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration combine.self="override">
           <release>25</release>

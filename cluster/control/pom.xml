@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>control</artifactId>
-  <description>The decisions, as pure functions of a snapshot, an event and a clock.</description>
+  <description>The leader's commands and control loops, as pure functions of the state, events and time.</description>
 
   <dependencies>
     <dependency>
@@ -42,7 +42,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The benchmarks of bin/benchmark are among the tests, for they look into the room. -->
+            <!-- The benchmarks of bin/benchmark are test classes, because they use the module's internals. -->
             <id>default-testCompile</id>
             <configuration>
               <annotationProcessorPaths>

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>store</artifactId>
-  <description>The state of the cluster: tables, indexes, transactions, snapshots, watches; the Consensus port and its Raft adapter.</description>
+  <description>The cluster state: tables, indexes, transactions, snapshots, watches; the Consensus interface and its Raft adapter.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>gossip</artifactId>
-  <description>What nodes tell each other about overlay networks, as Docker Engines speak it.</description>
+  <description>The gossip protocol of overlay networks (memberlist and NetworkDB), compatible with Docker Engine.</description>
 
   <dependencies>
     <dependency>

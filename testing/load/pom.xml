@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>load</artifactId>
-  <description>The load generator: thousands of agents that run nothing, against managers of Skep or of Docker.</description>
+  <description>The load generator: thousands of simulated agents against Skep or Docker managers.</description>
 
   <dependencies>
     <dependency>
@@ -59,7 +59,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- What bin/load runs with, besides this room's own jar. -->
+            <!-- The runtime dependencies of bin/load. -->
             <id>runtime-jars</id>
             <goals><goal>copy-dependencies</goal></goals>
             <phase>package</phase>

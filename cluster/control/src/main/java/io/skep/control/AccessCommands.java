@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The command that changes who may do what. It refuses what would lock its caller out. */
+/** Handles changes to the access control rules. Rejects a change that would lock out its caller. */
 final class AccessCommands {
     private static final int RULES_MAX = 1000;
     private static final int REVOKED_MAX = 10_000;
@@ -35,7 +35,7 @@ final class AccessCommands {
         Rights rights = Rights.of(next, command.getCaller());
         if (command.hasCaller() && !rights.isAdministrator()) {
             throw new CommandException(
-                    Code.FAILED_PRECONDITION, "this would lock you out: " + wayOut(rights, command.getCaller()));
+                    Code.FAILED_PRECONDITION, "this change would lock you out: " + wayOut(rights, command.getCaller()));
         }
         return Answers.of(transaction.put(
                 Kind.CLUSTER, cluster.toBuilder().setAccess(next).build()));
@@ -43,12 +43,13 @@ final class AccessCommands {
 
     private static String wayOut(Rights rights, ApiCaller caller) {
         if (rights.isRevoked()) {
-            return "it is the certificate that you show; do it with another one";
+            return "you are using this certificate; revoke it with another administrator's certificate";
         }
         return caller.getName().isEmpty()
-                ? "you show no certificate with a name; use the socket of a manager, as root"
-                : "let another administrator do it, or first make yourself one: skep access grant " + caller.getName()
-                        + " admin";
+                ? "your request has no client certificate with a common name;"
+                        + " run the command as root on a manager's local socket"
+                : "ask another administrator to make it, or first grant yourself the admin role: skep access grant "
+                        + caller.getName() + " admin";
     }
 
     private static Access changed(Access access, UpdateAccess change) {
@@ -59,7 +60,9 @@ final class AccessCommands {
             case REVOKE_CERTIFICATE -> revoked(access, change.getRevokeCertificate());
             case CHANGE_NOT_SET ->
                 throw new CommandException(
-                        Code.UNIMPLEMENTED, "the leader does not know this change of access: it is of another version");
+                        Code.UNIMPLEMENTED,
+                        "the leader does not support this access control change;"
+                                + " run the same Skep version on all managers");
         };
     }
 
@@ -68,7 +71,8 @@ final class AccessCommands {
         List<AccessRule> rules = new ArrayList<>(access.getRulesList());
         rules.removeIf(known -> withoutAllowed(known).equals(withoutAllowed(rule)));
         if (rules.size() >= RULES_MAX) {
-            throw invalid("there are " + RULES_MAX + " rules already: grant to groups, or revoke some");
+            throw invalid(
+                    "limit of " + RULES_MAX + " access rules reached; grant roles to groups, or revoke unused rules");
         }
         rules.add(withoutAllowed(rule).toBuilder()
                 .addAllAllowed(rule.getAllowedList().stream()
@@ -87,10 +91,10 @@ final class AccessCommands {
                 .flatMap(List::stream)
                 .toList();
         if (rule.getSubject().isEmpty() || rule.getSubject().equals("group:")) {
-            throw invalid("whom is it for? Give the name of a certificate, or group:NAME");
+            throw invalid("missing subject: expected the common name of a certificate, or group:NAME");
         }
         if (scopes.size() + rule.getAllowedCount() > PARTS_MAX) {
-            throw invalid("a rule may name " + PARTS_MAX + " things at most");
+            throw invalid("an access rule can have at most " + PARTS_MAX + " scopes and --allow values");
         }
         Stream.of(List.of(rule.getSubject()), scopes, rule.getAllowedList())
                 .flatMap(List::stream)
@@ -102,11 +106,11 @@ final class AccessCommands {
             case VIEWER, OPERATOR -> {}
             case ADMIN -> {
                 if (!scopes.isEmpty() || rule.getAllowedCount() > 0) {
-                    throw invalid("an administrator may do everything everywhere: leave the scope out, or grant the"
-                            + " role operator");
+                    throw invalid("the admin role cannot have a scope or --allow values;"
+                            + " omit them, or grant the operator role");
                 }
             }
-            case NONE, UNRECOGNIZED -> throw invalid("the role must be viewer, operator or admin");
+            case NONE, UNRECOGNIZED -> throw invalid("invalid role: expected viewer, operator or admin");
         }
     }
 
@@ -114,23 +118,25 @@ final class AccessCommands {
         try {
             return Grants.validated(grant);
         } catch (IllegalArgumentException e) {
-            throw invalid("\"" + grant + "\" cannot be allowed: " + e.getMessage());
+            throw invalid("invalid --allow value \"" + grant + "\": " + e.getMessage());
         }
     }
 
     private static void checkSocket(AccessRule rule) {
         if (!SOCKET_NAME.matcher(rule.getSubject()).matches()) {
-            throw invalid("a socket's name has 1 to 64 letters, digits, dots, dashes and underscores, and begins with a"
-                    + " letter or digit");
+            throw invalid(
+                    "invalid socket name: expected 1 to 64 letters, digits, dots, dashes and underscores, starting"
+                            + " with a letter or digit");
         }
         if (rule.getRole() == AccessRule.Role.ADMIN) {
-            throw invalid("a socket for administrators is there already: /var/run/docker.sock");
+            throw invalid("a socket cannot have the admin role; administrators use /var/run/docker.sock");
         }
     }
 
     private static void checkText(String text) {
         if (text.isBlank() || text.length() > TEXT_LENGTH_MAX || text.chars().anyMatch(ControlCharacters::isControl)) {
-            throw invalid("names and patterns have 1 to " + TEXT_LENGTH_MAX + " characters, and no control characters");
+            throw invalid("invalid name or pattern: expected 1 to " + TEXT_LENGTH_MAX
+                    + " characters and no control characters");
         }
     }
 
@@ -140,14 +146,15 @@ final class AccessCommands {
                 .toList();
         if (left.size() == access.getRulesCount()) {
             throw new CommandException(
-                    Code.NOT_FOUND, "no rule is for " + subject + "; \"skep access ls\" shows them all");
+                    Code.NOT_FOUND, "no access rule found for " + subject + "; list the rules with \"skep access ls\"");
         }
         return access.toBuilder().clearRules().addAllRules(left).build();
     }
 
     private static Access revoked(Access access, RevokedCertificate certificate) {
         if (!FINGERPRINT.matcher(certificate.getFingerprint()).matches()) {
-            throw invalid("a certificate is named by its SHA-256 fingerprint, 64 small hexadecimal digits");
+            throw invalid(
+                    "invalid certificate fingerprint: expected a SHA-256 hash of 64 lowercase hexadecimal digits");
         }
         if (!certificate.getName().isEmpty()) {
             checkText(certificate.getName());
@@ -157,8 +164,8 @@ final class AccessCommands {
             return access;
         }
         if (access.getRevokedCount() >= REVOKED_MAX) {
-            throw invalid("there are " + REVOKED_MAX + " revoked certificates already: begin anew with another"
-                    + " authority (skep certs init --dir FOLDER)");
+            throw invalid("limit of " + REVOKED_MAX + " revoked certificates reached; switch to a new CA"
+                    + " (skep certs init --dir DIRECTORY)");
         }
         return access.toBuilder().addRevoked(certificate).build();
     }

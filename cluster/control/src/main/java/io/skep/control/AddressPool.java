@@ -5,10 +5,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses of one subnet and who owns them.
+ * Tracks the owner of each address in one subnet.
  *
- * <p>Free ones are handed out serially: the next after the last, beginning again at the end. So an address is not used
- * again soon, while other nodes still remember who had it.
+ * <p>Free addresses are allocated sequentially, wrapping around at the end. This delays reuse while other nodes may
+ * still have cached the previous owner.
  */
 final class AddressPool {
     private static final String RESERVED = "reserved";

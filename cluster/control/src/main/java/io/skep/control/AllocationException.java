@@ -1,6 +1,6 @@
 package io.skep.control;
 
-/** Something that a network, service or task needs is used up or taken; it may be free later. */
+/** Thrown when a subnet, address, VXLAN ID or port is exhausted or in use. A later attempt may succeed. */
 final class AllocationException extends Exception {
     AllocationException(String message) {
         super(message);

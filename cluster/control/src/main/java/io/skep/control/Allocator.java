@@ -36,17 +36,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives networks their subnets and VXLAN numbers, services their ports and virtual addresses, tasks and nodes their
- * addresses.
+ * Allocates subnets and VXLAN IDs to networks, ports and virtual IPs to services, and addresses to tasks and nodes.
  *
- * <p>What is in use follows from the state alone: each change that is observed claims what the object has now and
- * releases what it had before. Within {@link #act} things are claimed when they are taken, and claimed again, without
- * effect, when the change is observed. A task owns its addresses until it has ended, even if it is kept for history.
+ * <p>Allocations are derived from the cluster state alone: each observed change claims the object's current resources
+ * and releases its previous ones. {@link #act} claims a resource when it allocates it, and the second claim, when that
+ * change is observed, is a no-op. A task owns its addresses until it reaches a terminal state, even if it is then kept
+ * as history.
  *
- * <p>What cannot be had waits, and is tried again after anything was released; tasks that wait say for what. A service
- * that waits gives back its addresses in networks it does not ask for any more, as these may be removed meanwhile; its
- * ports it keeps, as its old tasks serve on them. A task is given on to the scheduler, by its state PENDING, when it
- * has all it needs.
+ * <p>A failed allocation is retried after any release, and a blocked task reports the cause in its status. A blocked
+ * service releases its addresses in networks that are no longer in its spec, because those networks may be removed in
+ * the meantime. It keeps its ports, because its old tasks still serve them. A fully allocated task moves to PENDING,
+ * which hands it to the scheduler.
  */
 final class Allocator implements Loop {
     private static final String ALLOCATED_MESSAGE = "pending task scheduling";
@@ -453,7 +453,10 @@ final class Allocator implements Loop {
             if (service != null) {
                 if (!isAllocated(service, state)) {
                     String failure = serviceFailures.get(service.getId());
-                    throw new AllocationException(failure == null ? "the service has no addresses yet" : failure);
+                    throw new AllocationException(
+                            failure == null
+                                    ? "the service has not been allocated its virtual IPs and ports yet"
+                                    : failure);
                 }
                 allocated.setEndpoint(service.getEndpoint());
             }
@@ -585,7 +588,8 @@ final class Allocator implements Loop {
             String failure = networkFailures.get(network.getId());
             throw new AllocationException(
                     failure == null
-                            ? "network " + network.getSpec().getAnnotations().getName() + " has no addresses yet"
+                            ? "network " + network.getSpec().getAnnotations().getName()
+                                    + " has not been allocated a subnet yet"
                             : failure);
         }
     }

@@ -15,10 +15,10 @@ import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 
 /**
- * What commands answer: the object by its id, version and name, without its content.
+ * Builds command results, which identify an object by ID, version and name and omit its content.
  *
- * <p>Answers are kept for some time, on every manager, for requests that are sent again. So they hold no secrets and
- * little else; whoever wants the object reads it from the state, which holds it when the answer arrives.
+ * <p>Every manager keeps recent results to deduplicate retried requests, so results are small and contain no secrets.
+ * Callers read the full object from the state, which contains it by the time the result arrives.
  */
 final class Answers {
     private Answers() {}

@@ -17,7 +17,7 @@ import io.skep.wire.RequestCertificate;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 
-/** The commands by which nodes come to certificates. The signing itself is the manager's. */
+/** Handles certificate requests from joining and renewing nodes. The manager does the signing. */
 final class CertificateCommands {
     private final IdSource ids;
 
@@ -27,7 +27,7 @@ final class CertificateCommands {
 
     CommandResult request(Transaction transaction, RequestCertificate command) {
         if (command.getCsr().isEmpty()) {
-            throw new CommandException(Code.INVALID_ARGUMENT, "a certificate signing request must be given");
+            throw new CommandException(Code.INVALID_ARGUMENT, "a certificate signing request must be provided");
         }
         return command.getNodeId().isEmpty() ? join(transaction, command) : renew(transaction, command);
     }
@@ -60,7 +60,7 @@ final class CertificateCommands {
             if (known.getCertificate().getCsr().equals(command.getCsr())) {
                 return Answers.of(known);
             }
-            throw new CommandException(Code.ABORTED, "node id " + id + " is taken: try again with another one");
+            throw new CommandException(Code.ABORTED, "node ID " + id + " is already in use; retry with another ID");
         }
         Node node = Node.newBuilder()
                 .setId(id)
@@ -83,7 +83,7 @@ final class CertificateCommands {
         Node node = Lookups.require(transaction.state(), Kind.NODE, command.getNodeId());
         if (!command.getCertificate().getCsr().equals(node.getCertificate().getCsr())) {
             throw new CommandException(
-                    Code.ABORTED, "node " + node.getId() + " has asked for another certificate meanwhile");
+                    Code.ABORTED, "node " + node.getId() + " has sent a newer certificate signing request");
         }
         Node completed =
                 node.toBuilder().setCertificate(command.getCertificate()).build();
@@ -112,7 +112,7 @@ final class CertificateCommands {
     private static CommandException managersAreSkepNodes() {
         return new CommandException(
                 Code.FAILED_PRECONDITION,
-                "a Docker Engine cannot be a manager of this swarm: only Skep nodes can."
-                        + " Join it with the worker token (docker swarm join-token worker)");
+                "a Docker Engine cannot be a manager of this swarm: only Skep nodes can;"
+                        + " join it with the worker token (docker swarm join-token worker)");
     }
 }

@@ -1,10 +1,6 @@
 package io.skep.control;
 
 import com.google.protobuf.ByteString;
-import io.skep.certs.CredentialException;
-import io.skep.certs.JoinToken;
-import io.skep.certs.TrustRoot;
-import io.skep.certs.UnlockKey;
 import io.skep.control.CommandException.Code;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -19,11 +15,9 @@ import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.RootCA;
 import io.skep.wire.UpdateClusterRequest;
-import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.random.RandomGenerator;
 
-/** The commands that make the cluster and change its settings. */
+/** Handles the commands that initialize the cluster and update its spec. */
 final class ClusterCommands {
     private static final String CLUSTER_NAME = "default";
     private static final Duration CERTIFICATE_EXPIRY_MIN = Duration.ofHours(1);
@@ -38,16 +32,10 @@ final class ClusterCommands {
 
     private final IdSource ids;
     private final NetworkCommands networks;
-    private final RandomGenerator random;
 
     ClusterCommands(IdSource ids, NetworkCommands networks) {
         this.ids = ids;
         this.networks = networks;
-        this.random = random(ids);
-    }
-
-    private static RandomGenerator random(IdSource ids) {
-        return () -> ByteBuffer.wrap(ids.randomBytes(Long.BYTES)).getLong();
     }
 
     /**
@@ -56,7 +44,7 @@ final class ClusterCommands {
      */
     CommandResult init(Transaction transaction, InitCluster command) {
         if (transaction.state().cluster() != null) {
-            throw new CommandException(Code.ALREADY_EXISTS, "the cluster is made already");
+            throw new CommandException(Code.ALREADY_EXISTS, "the cluster is already initialized");
         }
         Cluster.Builder cluster = command.getCluster().toBuilder();
         cluster.setSpec(withDefaults(cluster.getSpec()));
@@ -67,10 +55,10 @@ final class ClusterCommands {
         }
         RootCA.Builder root = cluster.getRootCaBuilder();
         if (root.getJoinTokens().getWorker().isEmpty()) {
-            root.getJoinTokensBuilder().setWorker(newToken(ids, root.getCaCert()));
+            root.getJoinTokensBuilder().setWorker(ClusterKeys.newJoinToken(ids, root.getCaCert()));
         }
         if (root.getJoinTokens().getManager().isEmpty()) {
-            root.getJoinTokensBuilder().setManager(newToken(ids, root.getCaCert()));
+            root.getJoinTokensBuilder().setManager(ClusterKeys.newJoinToken(ids, root.getCaCert()));
         }
         if (cluster.getNetworkBootstrapKeysCount() == 0) {
             NetworkKeys.addFirst(cluster, ids);
@@ -103,10 +91,10 @@ final class ClusterCommands {
         beginRootRotation(root, cluster.getSpec().getCaConfig(), spec.getCaConfig());
         updated.getSpecBuilder().getCaConfigBuilder().clearSigningCaCert().clearSigningCaKey();
         if (request.getRotation().getWorkerJoinToken()) {
-            root.getJoinTokensBuilder().setWorker(newToken(ids, root.getCaCert()));
+            root.getJoinTokensBuilder().setWorker(ClusterKeys.newJoinToken(ids, root.getCaCert()));
         }
         if (request.getRotation().getManagerJoinToken()) {
-            root.getJoinTokensBuilder().setManager(newToken(ids, root.getCaCert()));
+            root.getJoinTokensBuilder().setManager(ClusterKeys.newJoinToken(ids, root.getCaCert()));
         }
         setUnlockKeys(updated, request.getRotation().getManagerUnlockKey());
         Cluster result = updated.build();
@@ -153,9 +141,8 @@ final class ClusterCommands {
         if (spec.getCaConfig().getExternalCasCount() > 0) {
             throw new CommandException(
                     Code.UNIMPLEMENTED,
-                    "external certificate authorities are not supported: the managers sign the certificates of nodes"
-                            + " themselves, with a root of yours if you give it to them"
-                            + " (docker swarm ca --rotate --ca-cert FILE --ca-key FILE)");
+                    "external certificate authorities are not supported: the managers sign node certificates; to use"
+                            + " your own root CA, run \"docker swarm ca --rotate --ca-cert FILE --ca-key FILE\"");
         }
     }
 
@@ -163,7 +150,7 @@ final class ClusterCommands {
         int prefix = cluster.getSubnetSize();
         if (prefix > SUBNET_PREFIX_MAX) {
             throw invalid(
-                    "subnet size " + prefix + " is too small for a network: it may be up to " + SUBNET_PREFIX_MAX);
+                    "invalid subnet size " + prefix + ": expected a prefix length of at most " + SUBNET_PREFIX_MAX);
         }
         for (String text : cluster.getDefaultAddressPoolList()) {
             Subnet pool;
@@ -173,8 +160,8 @@ final class ClusterCommands {
                 throw invalid("invalid default address pool: " + e.getMessage());
             }
             if (!pool.isIpv4() || (prefix != 0 && pool.prefix() > prefix)) {
-                throw invalid("invalid default address pool " + text + ": it must be an IPv4 subnet with room for"
-                        + " subnets of size " + prefix);
+                throw invalid("invalid default address pool " + text + ": expected an IPv4 subnet large enough for /"
+                        + prefix + " subnets");
             }
         }
     }
@@ -197,7 +184,7 @@ final class ClusterCommands {
         } else if (certificate.isEmpty()
                 || !certificate.equals(root.getRootRotation().getCaCert())) {
             if (certificate.isEmpty() || wanted.getSigningCaKey().isEmpty()) {
-                throw invalid("a new root needs its certificate and its key");
+                throw invalid("a new root CA requires both its certificate and its key");
             }
             root.setRootRotation(io.skep.wire.RootRotation.newBuilder()
                     .setCaCert(certificate)
@@ -215,16 +202,7 @@ final class ClusterCommands {
                     .addUnlockKeys(EncryptionKey.newBuilder()
                             .setSubsystem(UNLOCK_SUBSYSTEM)
                             .setAlgorithm(EncryptionKey.Algorithm.AES_128_GCM)
-                            .setKey(UnlockKey.generate(random).bytes()));
-        }
-    }
-
-    static String newToken(IdSource ids, ByteString rootPem) {
-        try {
-            return JoinToken.generate(TrustRoot.parse(rootPem), random(ids)).text();
-        } catch (CredentialException e) {
-            throw new CommandException(
-                    Code.FAILED_PRECONDITION, "no join token can be made for this cluster: " + e.getMessage());
+                            .setKey(ClusterKeys.newUnlockKey(ids)));
         }
     }
 

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The conditions of nodes as a manager knows them: those that Skep nodes report, and those that follow from the state
- * for Docker Engines and older Skep nodes, which report none.
+ * Collects node conditions on a manager: those that Skep nodes report, and those derived from the cluster state for
+ * Docker Engines and older Skep nodes, which report none.
  */
 public final class ClusterConditions {
     /** Conditions that break the routing mesh on a node, whether or not it runs a task of the service. */
@@ -49,7 +49,8 @@ public final class ClusterConditions {
                         NodeCondition.Type.DATA_PATH,
                         nameOf(network),
                         "Docker Engine " + EngineVersion.of(node) + " cannot exchange traffic with other versions on"
-                                + " encrypted network " + nameOf(network) + ", because it computes other IPsec SPIs",
+                                + " encrypted network " + nameOf(network)
+                                + ", because it derives IPsec SPIs differently",
                         "upgrade Docker Engine on this node to 29.2.1 or newer"));
             }
         }

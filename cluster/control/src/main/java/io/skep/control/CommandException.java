@@ -1,8 +1,8 @@
 package io.skep.control;
 
-/** A command was refused: the gRPC code that callers act on, and a text for the user. */
+/** Rejects a command with a gRPC status code for the caller and a message for the user. */
 public final class CommandException extends RuntimeException {
-    /** Why a command is refused; the names are those of the gRPC status codes. */
+    /** The reason for a rejection, named after the gRPC status codes. */
     public enum Code {
         UNKNOWN,
         INVALID_ARGUMENT,

@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The part of the leader that carries out commands: it checks them, and writes what they ask for. */
+/** Authorizes and validates commands on the leader and writes their changes to the transaction. */
 final class CommandHandler {
     private final NodeLiveness liveness;
     private final Supplier<List<Member>> members;
@@ -72,7 +72,7 @@ final class CommandHandler {
             case REQUEST_CERTIFICATE -> certificates.request(transaction, command.getRequestCertificate());
             case CHANGE_MANAGER ->
                 throw new CommandException(
-                        Code.FAILED_PRECONDITION, "managers join and leave the quorum, which is not part of the state");
+                        Code.FAILED_PRECONDITION, "raft membership changes cannot be applied as state commands");
             case COMPLETE_CERTIFICATE -> certificates.complete(transaction, command.getCompleteCertificate());
             case INIT_CLUSTER -> cluster.init(transaction, command.getInitCluster());
             case UPDATE_ACCESS -> access.update(transaction, command);
@@ -80,7 +80,7 @@ final class CommandHandler {
             case KIND_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,
-                        "the leader does not know this command: it is of another version than the manager that sent it");
+                        "the leader does not support this command; run the same Skep version on all managers");
         };
     }
 }

@@ -10,11 +10,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A placement constraint: what a node must be, or must not be, to run a task.
+ * A placement constraint: a node attribute that must equal, or differ from, a value.
  *
- * @param key what is compared, such as {@code node.labels.zone}; in lower case but for the name of a label
+ * @param key the attribute, such as {@code node.labels.zone}; lower case except for a label's name
  * @param equal true for {@code ==}, false for {@code !=}
- * @param value what it is compared with, in any case
+ * @param value compared case-insensitively
  */
 record Constraint(String key, boolean equal, String value) {
     static final String NODE_LABELS = "node.labels.";

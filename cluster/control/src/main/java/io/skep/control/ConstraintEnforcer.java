@@ -23,13 +23,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loop that takes tasks off nodes which changed such that they do not fit any more.
+ * Evicts tasks from nodes that no longer satisfy their constraints or resource reservations.
  *
- * <p>A task is held to its own constraints, not to those that its service has by now: to replace the tasks of an older
- * version, a few at a time or not at all while its update is paused, is for the {@link Updater}. Where the reservations
- * exceed what a node has left, the newest tasks lose. Paused nodes keep what they have. Only nodes that changed are
- * looked at, and all of them once when a leader begins, for the change may be one that the leader before did not come
- * to.
+ * <p>A task is checked against its own constraints, not its service's current ones: replacing outdated tasks is the job
+ * of the updater, which respects parallelism and paused updates. If reservations exceed a node's resources, the newest
+ * tasks are evicted. Paused nodes keep their tasks. Only changed nodes are checked, except that a new leader checks all
+ * nodes once, because its predecessor may not have processed the last change.
  */
 final class ConstraintEnforcer implements Loop {
     private static final Comparator<Task> OLDEST_FIRST =

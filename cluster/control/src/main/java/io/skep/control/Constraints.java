@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Reader of placement constraints, {@code key==value} and {@code key!=value}. */
+/** Parses and evaluates placement constraints of the form {@code key==value} and {@code key!=value}. */
 final class Constraints {
     private static final Pattern KEY = Pattern.compile("(?i)[a-z_][a-z0-9\\-_.]+");
     private static final Pattern VALUE = Pattern.compile("(?i)[a-z0-9:\\-_\\s.*()?+\\[\\]\\\\^$|/]+");

@@ -10,29 +10,29 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All decisions of a leader, one step at a time.
+ * Runs the leader's commands and control loops, one step at a time.
  *
- * <p>A leader makes one when it begins to lead, from the state it then has, and drops it when it stops. Each step runs
- * the commands that arrived and then every control loop on what changed, all into one transaction. What cannot be read
- * from the state (live sessions) is kept here; all else that the loops remember is rebuilt from the state by the
- * constructor.
+ * <p>A manager creates one from its current state when it becomes leader and discards it when it loses leadership. Each
+ * step executes the pending commands and then runs every control loop on the changes, all in one transaction. Live
+ * sessions, which are not in the state, are tracked here; the constructor rebuilds everything else from the state.
  *
- * <p>Within a step the loops take turns until none of them changes anything: a service that is created leaves the step
- * with tasks that are allocated and placed. Before each turn a loop has heard of every change so far. A loop that has
- * much to do makes at most {@value #CHANGES_OF_A_LOOP_MAX} changes in a step and goes on in the next one, which follows
- * at once, so that what others want is served in between. A step that throws leaves this object and its transaction
- * unusable: make a new one from the last committed state. Not safe for use by several threads.
+ * <p>Within a step the loops run in turn until none makes a change, so a new service has allocated and scheduled tasks
+ * by the end of the step. Each loop observes all earlier changes before its turn. A loop makes at most
+ * {@value #CHANGES_OF_A_LOOP_MAX} changes per step and continues in the next step, which follows immediately, so other
+ * commands are served in between. If a step throws, this object and its transaction are unusable: create a new one from
+ * the last committed state. Not thread-safe.
  */
 public final class ControlLoop {
     /**
-     * Changes that one loop makes in a step, or few more. It bounds the time of a step and the size of its entry in the
-     * log: twelve loops, 200 bytes for each change of a task.
+     * The approximate limit on one loop's changes per step. It bounds the duration of a step and the size of its log
+     * entry: twelve loops, 200 bytes per task change.
      */
     static final int CHANGES_OF_A_LOOP_MAX = 1000;
 
@@ -45,11 +45,11 @@ public final class ControlLoop {
     private final List<Loop> loops;
 
     /**
-     * What a command led to: a result or a refusal.
+     * The result of a command, or its error.
      *
-     * @param requestId the id of the command
-     * @param result what the caller gets, once the transaction is committed
-     * @param refusal why the command had no effect
+     * @param requestId the ID of the command
+     * @param result returned to the caller once the transaction is committed
+     * @param refusal the reason why the command had no effect
      */
     public record Outcome(
             String requestId,
@@ -57,10 +57,10 @@ public final class ControlLoop {
             @Nullable CommandException refusal) {}
 
     /**
-     * What a step decided, besides the changes in its transaction.
+     * The output of a step, apart from the changes in its transaction.
      *
-     * @param outcomes one for each command, in their order
-     * @param nextWake when the loop must be stepped again at the latest, or null when only events can change anything
+     * @param outcomes one per command, in order
+     * @param nextWake the deadline for the next step, or null if only events can cause changes
      */
     public record Step(List<Outcome> outcomes, @Nullable Instant nextWake) {
         public Step {
@@ -68,7 +68,7 @@ public final class ControlLoop {
         }
     }
 
-    /** Carries out one command, or refuses it with a {@link CommandException}. */
+    /** Executes one command, or rejects it with a {@link CommandException}. */
     @FunctionalInterface
     interface Handler {
         CommandResult handle(Transaction transaction, Instant now, Command command);
@@ -148,13 +148,14 @@ public final class ControlLoop {
         } catch (RuntimeException e) {
             // The command would fail again at every leader it is sent to, and must not take them down one by one.
             transaction.rollBack(savepoint);
-            LOG.error("The command {} of request {} failed, and is refused", command.getKindCase(), requestId, e);
+            LOG.error("control: failed to execute command {}: request.id={}", command.getKindCase(), requestId, e);
             return new Outcome(
                     requestId,
                     null,
                     new CommandException(
                             CommandException.Code.UNKNOWN,
-                            "the command failed inside the manager; the log of the leader says where: " + e));
+                            "internal error while executing the command (see the leader's log): "
+                                    + Objects.requireNonNullElse(e.getMessage(), "no details")));
         }
     }
 
@@ -187,7 +188,7 @@ public final class ControlLoop {
             }
         }
         LOG.error(
-                "The control loops do not come to rest: {} changes in one step",
+                "control: loops did not converge after {} changes in one step",
                 transaction.events().size());
         return false;
     }

@@ -19,7 +19,7 @@ import io.skep.wire.UpdateSecretRequest;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** The commands that make, label and remove secrets and configs. */
+/** Handles the commands that create, relabel and remove secrets and configs. */
 final class DataCommands {
     private static final int SECRET_SIZE_LIMIT_BYTES = 512_000;
     private static final int CONFIG_SIZE_LIMIT_BYTES = 1_024_000;
@@ -43,7 +43,7 @@ final class DataCommands {
             throw new CommandException(
                     Code.UNIMPLEMENTED,
                     "plugin \"" + spec.getDriver().getName()
-                            + "\" not found: secrets from drivers are not there yet, give the secret itself");
+                            + "\" not found: secret drivers are not supported; provide the secret data instead");
         }
         requireSize("secret", spec.getData().size(), SECRET_SIZE_LIMIT_BYTES);
         String name = spec.getAnnotations().getName();

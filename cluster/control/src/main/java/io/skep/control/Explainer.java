@@ -22,11 +22,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says in words why tasks wait, moved, were restarted or refused, and what helps.
+ * Explains why tasks are pending, rescheduled, restarted or rejected, and suggests fixes. Backs {@code skep why}.
  *
- * <p>It decides nothing: it asks those who do. A scheduler and a restart supervisor are made from the state, as a new
- * leader makes them, and tell what they would do with a task. So an explanation costs as much as the beginning of a
- * leader: it looks at every task once.
+ * <p>It has no decision logic of its own. It builds a scheduler and a restart supervisor from the state, as a new
+ * leader does, and queries them. An explanation therefore costs as much as a leader change: one pass over all tasks.
  */
 public final class Explainer {
     private final ClusterState state;
@@ -57,7 +56,7 @@ public final class Explainer {
                 .orElse(null);
     }
 
-    /** Here nothing is made that would need an id. */
+    /** Placeholder ID source: explaining never creates an object. */
     private static final class NoIds implements IdSource {
         @Override
         public String nextId() {
@@ -164,24 +163,22 @@ public final class Explainer {
         if (service.getSpec().hasReplicatedJob()) {
             long total = service.getSpec().getReplicatedJob().getTotalCompletions();
             return done >= total
-                    ? "the job has ended: all " + total + " tasks are done"
-                    : done + " of " + total + " tasks of the job are done, " + running + " run";
+                    ? "job completed: " + total + "/" + total + " tasks completed"
+                    : done + "/" + total + " tasks completed, " + running + " running";
         }
         if (service.getSpec().hasGlobalJob()) {
-            return "the job is done on " + done + " of " + tasks + " nodes";
+            return "job completed on " + done + "/" + tasks + " nodes";
         }
         if (service.getSpec().hasGlobal()) {
             return running == tasks
-                    ? "runs on all nodes that are to have it, " + tasks
-                    : "runs on " + running + " of the " + tasks + " nodes that are to have it";
+                    ? "running on all eligible nodes (" + tasks + ")"
+                    : "running on " + running + "/" + tasks + " eligible nodes";
         }
         long wanted = service.getSpec().getReplicated().getReplicas();
         if (wanted == 0) {
-            return "no task is wanted: the service is scaled to 0";
+            return "no tasks: the service is scaled to 0";
         }
-        return running >= wanted
-                ? (wanted == 1 ? "its task runs" : "all " + wanted + " tasks run")
-                : running + " of " + wanted + (wanted == 1 ? " task" : " tasks") + " run";
+        return running + "/" + wanted + " tasks running";
     }
 
     private static void addUpdate(Service service, Findings findings) {
@@ -192,8 +189,8 @@ public final class Explainer {
                     Words.nameOf(service),
                     Said.of(
                             service.getUpdateStatus().getMessage(),
-                            new Hint("go back to what ran before", "docker service rollback " + name),
-                            new Hint("go on with it", "docker service update " + name)));
+                            new Hint("roll back to the previous spec", "docker service rollback " + name),
+                            new Hint("resume the update", "docker service update " + name)));
         } else if (update == UpdateState.ROLLBACK_STARTED || update == UpdateState.ROLLBACK_COMPLETED) {
             findings.add(
                     Words.nameOf(service), Said.of(service.getUpdateStatus().getMessage()));
@@ -215,7 +212,8 @@ public final class Explainer {
             }
         });
         if (!names.isEmpty()) {
-            findings.add(Words.nameOf(service), new Said("is not on these nodes", Findings.places(names), List.of()));
+            findings.add(
+                    Words.nameOf(service), new Said("not scheduled on these nodes", Findings.places(names), List.of()));
         }
     }
 
@@ -239,7 +237,8 @@ public final class Explainer {
         String name = Words.of(task);
         String summary;
         if (service == null) {
-            summary = "belongs to no service" + (task.getNodeId().isEmpty() ? "" : "; it is on " + story.nodeOf(task));
+            summary = "does not belong to a service"
+                    + (task.getNodeId().isEmpty() ? "" : "; assigned to " + story.nodeOf(task));
         } else {
             Task next = story.successor(service, task);
             if (next == null) {
@@ -249,8 +248,9 @@ public final class Explainer {
                     findings.add(name, said);
                 }
             } else {
-                summary = story.end(task, next) + (task.getNodeId().isEmpty() ? "" : ", on " + story.nodeOf(task));
-                findings.add(name, new Said("its place was taken by task " + next.getId(), List.of(), List.of()));
+                summary = story.end(task, next)
+                        + (task.getNodeId().isEmpty() ? "" : "; it was assigned to " + story.nodeOf(task));
+                findings.add(name, new Said("replaced by task " + next.getId(), List.of(), List.of()));
                 findings.add(name, story.present(service, next));
             }
         }
@@ -276,21 +276,22 @@ public final class Explainer {
                 findings.add(Words.of(task), Said.of(story.end(task, next)));
             }
         }
-        String summary = (available ? "takes tasks" : NodeReasons.unavailable(node))
+        String summary = (available ? "node is ready and active" : NodeReasons.unavailable(node))
                 + (running == 0
-                        ? "; no task runs there"
-                        : "; " + running + (running == 1 ? " task runs" : " tasks run") + " there");
+                        ? "; no tasks running"
+                        : "; " + running + (running == 1 ? " task" : " tasks") + " running");
         if (available) {
             addServices(node, running, findings);
         } else if (ready) {
-            findings.add(name, Said.of("gets no new tasks", NodeReasons.activate(node)));
+            findings.add(name, Said.of("does not accept new tasks", NodeReasons.activate(node)));
         } else {
             findings.add(
                     name,
                     Said.of(
-                            "no manager hears of it",
+                            "no manager receives its heartbeats",
                             new Hint(
-                                    "see there whether its engine runs and reaches a manager (port 2377)",
+                                    "on that node, check that the daemon is running"
+                                            + " and can reach a manager on port 2377",
                                     "docker info")));
         }
         return new Explanation("node", node.getId(), name, summary + conditionCount(conditions), findings.list());
@@ -313,14 +314,17 @@ public final class Explainer {
                         findings.add(
                                 name,
                                 Said.of(
-                                        "could run there; tasks that run do not move to a node that comes",
-                                        new Hint("spread them anew", "docker service update --force SERVICE")));
+                                        "could run on this node, but running tasks are"
+                                                + " not rebalanced when a node becomes available",
+                                        new Hint(
+                                                "rebalance the service (restarts its tasks)",
+                                                "docker service update --force SERVICE")));
                     }
                 });
             }
         }
         if (!names.isEmpty()) {
-            findings.add(Words.of(node), new Said("cannot take these services", Findings.places(names), List.of()));
+            findings.add(Words.of(node), new Said("cannot run these services", Findings.places(names), List.of()));
         }
     }
 }

@@ -3,11 +3,11 @@ package io.skep.control;
 import java.util.List;
 
 /**
- * An answer in words to the question why something of the cluster is as it is.
+ * A human-readable explanation of the state of a service, task or node.
  *
  * @param kind {@code service}, {@code task} or {@code node}
- * @param summary one sentence on how it stands
- * @param findings what there is to say beside that, what matters most first
+ * @param summary the status in one line
+ * @param findings the details, most important first
  */
 public record Explanation(String kind, String id, String name, String summary, List<Finding> findings) {
     public Explanation {
@@ -15,13 +15,13 @@ public record Explanation(String kind, String id, String name, String summary, L
     }
 
     /**
-     * One thing that is so for all of its subjects.
+     * A diagnosis that applies to one or more tasks, services or nodes.
      *
-     * @param subjects the first of the tasks or services it is about
-     * @param more how many it is about besides
-     * @param text says what is so
-     * @param places why nodes do not take them
-     * @param hints ways out, the nearest first
+     * @param subjects the first few names that it applies to
+     * @param more the number of further subjects
+     * @param text the diagnosis
+     * @param places the scheduler's reasons for rejecting nodes
+     * @param hints suggested fixes, most promising first
      */
     public record Finding(List<String> subjects, int more, String text, List<Place> places, List<Hint> hints) {
         public Finding {
@@ -32,10 +32,10 @@ public record Explanation(String kind, String id, String name, String summary, L
     }
 
     /**
-     * Why nodes do not take something.
+     * A group of nodes, or of services for one node, that are rejected for the same reasons.
      *
-     * @param names the first of those for which it is the same
-     * @param more how many there are besides
+     * @param names the first few names in the group
+     * @param more the number of further members
      */
     public record Place(List<String> names, int more, List<String> reasons) {
         public Place {
@@ -45,10 +45,10 @@ public record Explanation(String kind, String id, String name, String summary, L
     }
 
     /**
-     * A way out.
+     * A suggested fix.
      *
-     * @param text what it does
-     * @param command how, as one types it in a shell, or empty
+     * @param text its description
+     * @param command the shell command that applies it, or empty
      */
     public record Hint(String text, String command) {}
 }

@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ObjIntConsumer;
 
-/** What failed where of late; at most {@value #REMEMBERED_MAX} failures of a version of a service on each node. */
+/** Tracks recent task failures, at most {@value #REMEMBERED_MAX} per node and service version. */
 final class Failures {
     static final Duration REMEMBERED_FOR = Duration.ofMinutes(5);
     private static final int REMEMBERED_MAX = 100;
 
-    /** A version of a service, whose failures on a node count together. */
+    /** A service version. Failures are counted per version and node. */
     private record Revision(String serviceId, Version version) {
         static Revision of(Task task) {
             return new Revision(task.getServiceId(), task.getSpecVersion());

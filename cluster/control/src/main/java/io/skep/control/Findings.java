@@ -8,12 +8,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What was found so far; what is the same for several tasks, or for several nodes, is said once. */
+/** Collects findings and merges identical ones across tasks or nodes. */
 final class Findings {
     private static final int NAMES_MAX = 8;
     private static final int PLACES_MAX = 20;
 
-    /** What is said of a task. */
+    /** A finding without its subjects. */
     record Said(String text, List<Place> places, List<Hint> hints) {
         static Said of(String text, Hint... hints) {
             return new Said(text, List.of(), List.of(hints));

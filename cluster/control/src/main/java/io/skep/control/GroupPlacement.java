@@ -13,17 +13,16 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The choice of nodes for the tasks of one group, one after the other.
+ * Picks a node for each task of one group in turn.
  *
- * <p>Each task goes, level by level, to the branch with the fewest tasks of the service that has a node left, and there
- * to the best node: one that did not fail the service again and again, then the one with the fewest tasks of the
- * service, then with the fewest tasks, then with the lowest id. Tasks on nodes that can take no more count for their
- * branch too.
+ * <p>At each level of the spread preferences, a task goes to the branch that has the fewest tasks of the service and
+ * still has an eligible node. Within that branch, nodes are ranked by repeated failures of the service, then by tasks
+ * of the service, then by total tasks, then by ID. Tasks on full nodes still count toward their branch.
  *
- * <p>Few nodes have tasks of the service, or failures. These, the special ones, sit out of the tournaments of the pool
- * and are offered in queues of their own; as all others are equal in this respect and better, a queue is asked only
- * when its tournament has no winner that fits. A node that is taken becomes special. Where most nodes are special, all
- * go into the queues. {@link #end} brings everyone back into the tournaments.
+ * <p>Usually few nodes have tasks or failures of the service. These special nodes are suspended from the pool's
+ * tournament trees and kept in separate queues. All other nodes tie on those criteria and rank higher, so a queue is
+ * polled only when its tree has no eligible node. A node becomes special once it is picked. If many nodes are special,
+ * all nodes go into the queues. {@link #end} restores the tournament trees.
  */
 final class GroupPlacement {
     /** From this part of the nodes on that have tasks of the service, all are offered in queues. */
@@ -36,7 +35,7 @@ final class GroupPlacement {
                 .thenComparing(candidate -> candidate.load().nodeId());
     }
 
-    /** How many tasks of the service are in a branch, and in which order its branches get the next ones. */
+    /** The number of the service's tasks in a branch, and the order in which its children receive tasks. */
     private static final class Count {
         static final Comparator<Count> FEWEST_FIRST =
                 Comparator.<Count>comparingInt(count -> count.tasks).thenComparing(count -> count.branch.label);

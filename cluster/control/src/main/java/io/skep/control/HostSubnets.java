@@ -5,7 +5,7 @@ import io.skep.wire.Node;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The subnets that the hosts of nodes use, which overlay networks must not overlap. */
+/** Finds the subnets in use on the nodes' hosts, which overlay networks must not overlap. */
 final class HostSubnets {
     private HostSubnets() {}
 

@@ -1,6 +1,6 @@
 package io.skep.control;
 
-/** Where decisions take ids and random bytes from; a seeded one makes them repeatable. */
+/** Supplies object IDs and random bytes. A seeded source makes the leader's decisions repeatable. */
 public interface IdSource {
     /** Returns a new object id: 25 characters of base 36. */
     String nextId();

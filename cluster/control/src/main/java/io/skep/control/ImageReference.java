@@ -4,9 +4,9 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * The grammar of image names, such as {@code registry:5000/team/app:1.2@sha256:…}.
+ * Validates image references, such as {@code registry:5000/team/app:1.2@sha256:…}.
  *
- * <p>The patterns see bounded text only, part by part, so that no name makes them slow.
+ * <p>Each pattern is matched against one length-limited component, so that no input causes excessive backtracking.
  */
 final class ImageReference {
     private static final int NAME_LENGTH_MAX = 255;

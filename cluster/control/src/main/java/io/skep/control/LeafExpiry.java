@@ -9,7 +9,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 
-/** When the certificate of a node ends, and with it the need to refuse it. */
+/** Computes when a node's certificate expires, after which it no longer needs to be blacklisted. */
 final class LeafExpiry {
     static final Duration CERTIFICATE_EXPIRY_DEFAULT = Duration.ofDays(90);
 

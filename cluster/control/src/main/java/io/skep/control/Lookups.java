@@ -18,7 +18,7 @@ import io.skep.wire.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How commands and loops find the objects that something names. */
+/** Resolves object references in the cluster state for commands and control loops. */
 final class Lookups {
     private Lookups() {}
 
@@ -61,7 +61,7 @@ final class Lookups {
         Cluster cluster = state.cluster();
         if (cluster == null) {
             throw new CommandException(
-                    Code.UNAVAILABLE, "the cluster is not made yet: its first manager is still starting");
+                    Code.UNAVAILABLE, "the cluster is not initialized yet: its first manager is still starting");
         }
         return cluster;
     }

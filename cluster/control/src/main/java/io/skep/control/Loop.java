@@ -7,27 +7,27 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of the control loop that keeps one aspect of the state as it should be.
+ * A control loop that reconciles one aspect of the cluster state.
  *
- * <p>A loop hears of every change exactly once, in order, its own changes included, and before each of its turns. What
- * it remembers between turns must follow from the state: its constructor reads it from there when a leader begins.
- * Turns are repeated within a step until no loop changes anything, so a turn without news must change nothing.
+ * <p>A loop observes every change, including its own, exactly once, in order and before its next turn. Anything it
+ * caches must be derivable from the state, because its constructor rebuilds it after a leader change. Turns repeat
+ * within a step until no loop makes a change, so a turn without new events must change nothing.
  *
- * <p>A loop that may have to change many objects at once stops when {@link Transaction#isFull()}, keeps what is left
- * for its next turn, and need not ask for that.
+ * <p>A loop that may change many objects stops when {@link Transaction#isFull()} and keeps the remaining work for its
+ * next turn, which it does not need to request.
  */
 interface Loop {
     /**
-     * Takes note of a change.
+     * Observes a change.
      *
      * @param state the state by now, which may hold later changes as well
      */
     void observe(Event<?> event, ClusterState state);
 
-    /** Changes what must be changed. */
+    /** Reconciles the state by writing to the transaction. */
     void act(Transaction transaction, Instant now);
 
-    /** Returns when this loop must have a turn at the latest, even if nothing happens, or null if only news matter. */
+    /** Returns the deadline for this loop's next turn, or null if it only reacts to events. */
     @Nullable
     Instant nextWake();
 }

@@ -3,7 +3,7 @@ package io.skep.control;
 import io.skep.control.CommandException.Code;
 import io.skep.wire.Annotations;
 
-/** The rules for names that users give. */
+/** Validates the names of services, networks, secrets and configs. */
 final class Names {
     private static final int NAME_LENGTH_MAX = 63;
     private static final int SECRET_NAME_LENGTH_MAX = 64;

@@ -28,7 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands about networks: make and remove them, attach a container of an engine to one. */
+/** Handles the commands that create and remove networks, and attach or detach standalone containers. */
 final class NetworkCommands {
     static final String PREDEFINED_LABEL = "com.docker.swarm.predefined";
     private static final String INGRESS_NAME = "ingress";
@@ -198,7 +198,7 @@ final class NetworkCommands {
         if (!NetworkSpace.isOverlay(driver) && !NetworkSpace.isNodeLocal(driver)) {
             throw new CommandException(
                     Code.UNIMPLEMENTED,
-                    "network driver " + driver + " is not supported for networks of a swarm: use overlay");
+                    "network driver " + driver + " is not supported for swarm networks; use overlay");
         }
         if (spec.getIngress() && !NetworkSpace.isOverlay(driver)) {
             throw invalid("ingress network must use the overlay driver, not " + driver);
@@ -211,7 +211,7 @@ final class NetworkCommands {
         try {
             NetworkSpace.vnis(spec.getDriverConfig());
         } catch (IllegalArgumentException e) {
-            throw invalid("driver option " + NetworkSpace.VNI_LIST + " is not understood: " + e.getMessage());
+            throw invalid("invalid driver option " + NetworkSpace.VNI_LIST + ": " + e.getMessage());
         }
     }
 
@@ -272,7 +272,8 @@ final class NetworkCommands {
             throw invalid("ipam configuration: invalid " + field + " " + text);
         }
         if (text.indexOf('/') >= 0) {
-            throw invalid("ipam configuration: " + field + " " + text + " is an address without prefix length");
+            throw invalid("ipam configuration: invalid " + field + " " + text
+                    + ": expected an address without a prefix length");
         }
         if (subnet == null || subnet.offset(address) < 0) {
             throw invalid("ipam configuration: " + field + " " + text + " is not within a subnet");

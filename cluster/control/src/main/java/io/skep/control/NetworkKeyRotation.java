@@ -8,10 +8,7 @@ import io.skep.wire.Cluster;
 import java.time.Duration;
 import java.time.Instant;
 
-/**
- * Replaces the keys of the overlay networks before they grow old. The time until the next rotation begins again with
- * each leader.
- */
+/** Rotates the gossip and IPsec encryption keys periodically. The timer restarts with each new leader. */
 final class NetworkKeyRotation implements Loop {
     static final Duration PERIOD = Duration.ofHours(12);
 

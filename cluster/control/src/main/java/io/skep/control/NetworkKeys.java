@@ -8,8 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The keys of the overlay networks: three for gossip and three for encrypted data, each with a Lamport time that no
- * other key had. Nodes refuse any other number of keys.
+ * Generates the overlay encryption keys: three for gossip and three for IPsec, each with a unique Lamport time. Nodes
+ * reject any other number of keys.
  */
 final class NetworkKeys {
     static final List<String> SUBSYSTEMS = List.of("networking:gossip", "networking:ipsec");

@@ -15,10 +15,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subnets, VXLAN numbers and addresses of all overlay networks, and who owns them.
+ * Allocates the subnets, VXLAN IDs and addresses of all overlay networks and tracks their owners.
  *
- * <p>Rebuilt from the state by a new leader. Invariants: no two networks have overlapping subnets or a VXLAN number in
- * common, no address has two owners.
+ * <p>A new leader rebuilds it from the state. Invariants: no two networks have overlapping subnets or share a VXLAN ID,
+ * and no address has two owners.
  */
 final class NetworkSpace {
     static final String OVERLAY = "overlay";
@@ -169,7 +169,7 @@ final class NetworkSpace {
             }
         }
         throw new AllocationException("no free address in network "
-                + network.getSpec().getAnnotations().getName() + ": make a network with a larger subnet");
+                + network.getSpec().getAnnotations().getName() + "; create a network with a larger subnet");
     }
 
     /**
@@ -186,13 +186,14 @@ final class NetworkSpace {
                 address = Subnet.parseAddress(text);
             } catch (IllegalArgumentException e) {
                 release(network.getId(), taken, owner);
-                throw new AllocationException(e.getMessage() + ", so it cannot be taken");
+                throw new AllocationException("failed to allocate the requested address: " + e.getMessage());
             }
             AddressPool pool = poolOf(network.getId(), address);
             if (pool == null || !pool.claim(address, owner)) {
                 release(network.getId(), taken, owner);
-                throw new AllocationException("address " + text + (pool == null ? " is outside" : " is taken in")
-                        + " network " + network.getSpec().getAnnotations().getName());
+                throw new AllocationException(
+                        "address " + text + (pool == null ? " is outside" : " is already in use in") + " network "
+                                + network.getSpec().getAnnotations().getName());
             }
             taken.add(pool.subnet().cidr(pool.subnet().offset(address)));
         }
@@ -220,7 +221,7 @@ final class NetworkSpace {
     private List<AddressPool> poolsOf(String networkId) throws AllocationException {
         List<AddressPool> found = pools.get(networkId);
         if (found == null) {
-            throw new AllocationException("network " + networkId + " has no addresses yet");
+            throw new AllocationException("network " + networkId + " has not been allocated a subnet yet");
         }
         return found;
     }
@@ -247,7 +248,7 @@ final class NetworkSpace {
                 try {
                     subnet = Subnet.parse(wanted.getSubnet());
                 } catch (IllegalArgumentException e) {
-                    throw new AllocationException("the network has a subnet that cannot be read: " + e.getMessage());
+                    throw new AllocationException("failed to allocate the network's subnet: " + e.getMessage());
                 }
                 requireFree(subnet, own);
             }
@@ -306,9 +307,8 @@ final class NetworkSpace {
         if (free != null) {
             return free;
         }
-        throw new AllocationException("all subnets of the default address pools "
-                + String.join(", ", defaults)
-                + " are in use: give the network a subnet of its own, or remove networks");
+        throw new AllocationException("all subnets of the default address pools " + String.join(", ", defaults)
+                + " are in use; create the network with --subnet, or remove unused networks");
     }
 
     private static @Nullable Subnet firstFree(List<String> pools, int prefix, List<Subnet> taken) {
@@ -349,7 +349,7 @@ final class NetworkSpace {
         for (long wanted : vnis(driverConfig)) {
             String owner = vniOwners.get(wanted);
             if (owner != null && !owner.equals(network.getId())) {
-                throw new AllocationException("VXLAN number " + wanted + " belongs to network " + owner);
+                throw new AllocationException("VXLAN ID " + wanted + " is already in use by network " + owner);
             }
             vnis.add(wanted);
         }
@@ -367,7 +367,7 @@ final class NetworkSpace {
                 return vni;
             }
         }
-        throw new AllocationException("all VXLAN numbers are in use");
+        throw new AllocationException("all VXLAN IDs are in use");
     }
 
     /**
@@ -379,13 +379,22 @@ final class NetworkSpace {
         String list = driver.getOptionsOrDefault(VNI_LIST, "");
         List<Long> vnis = new ArrayList<>();
         for (String text : list.isEmpty() ? new String[0] : list.split(",", -1)) {
-            long vni = Long.parseLong(text.strip());
-            if (vni < 0 || vni > VNI_LAST) {
-                throw new IllegalArgumentException("VXLAN number " + vni + " is not in 0 to " + VNI_LAST);
-            }
-            vnis.add(vni);
+            vnis.add(parseVni(text.strip()));
         }
         return vnis;
+    }
+
+    private static long parseVni(String text) {
+        long vni;
+        try {
+            vni = Long.parseLong(text);
+        } catch (NumberFormatException _) {
+            vni = -1;
+        }
+        if (vni < 0 || vni > VNI_LAST) {
+            throw new IllegalArgumentException("expected VXLAN IDs from 0 to " + VNI_LAST + ", not \"" + text + "\"");
+        }
+        return vni;
     }
 
     private static Driver ipamDriver(Driver wanted) {

@@ -23,10 +23,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The commands about nodes: they register, change role, and are removed. */
+/** Handles the commands that register, update, promote, demote and remove nodes. */
 final class NodeCommands {
-    /** Engine label that the leader adds to a node that runs no containers; its value says why. */
-    static final String WITHOUT_EXECUTOR_LABEL = "io.skep.without-executor";
 
     private static final Duration BLACKLIST_KEPT_AFTER_EXPIRY = Duration.ofDays(7);
 
@@ -50,9 +48,9 @@ final class NodeCommands {
                         .setMessage(command.getWithoutExecutor()));
         NodeDescription.Builder description = command.getDescription().toBuilder();
         if (!command.getWithoutExecutor().isEmpty()) {
-            description.getEngineBuilder().putLabels(WITHOUT_EXECUTOR_LABEL, command.getWithoutExecutor());
+            description.getEngineBuilder().putLabels(Nodes.WITHOUT_EXECUTOR_LABEL, command.getWithoutExecutor());
             registered.getSpecBuilder().setAvailability(NodeSpec.Availability.DRAIN);
-        } else if (!withoutExecutor(node).isEmpty()) {
+        } else if (!Nodes.withoutExecutor(node).isEmpty()) {
             // It was drained because it ran no containers, and now it does.
             registered.getSpecBuilder().setAvailability(NodeSpec.Availability.ACTIVE);
         }
@@ -73,10 +71,10 @@ final class NodeCommands {
                 || wanted.getDesiredRole() == NodeRole.UNRECOGNIZED) {
             throw Lookups.invalidArgument();
         }
-        String withoutExecutor = withoutExecutor(node);
+        String withoutExecutor = Nodes.withoutExecutor(node);
         if (wanted.getAvailability() == NodeSpec.Availability.ACTIVE && !withoutExecutor.isEmpty()) {
             throw new CommandException(
-                    Code.FAILED_PRECONDITION, "node " + node.getId() + " cannot be made active: " + withoutExecutor);
+                    Code.FAILED_PRECONDITION, "node " + node.getId() + " cannot be set to active: " + withoutExecutor);
         }
         boolean wasManager = node.getSpec().getDesiredRole() == NodeRole.MANAGER;
         boolean promoted = !wasManager && wanted.getDesiredRole() == NodeRole.MANAGER;
@@ -105,14 +103,9 @@ final class NodeCommands {
         return Answers.of(transaction.put(Kind.NODE, updated.build()));
     }
 
-    /** Returns why a node runs no containers, or the empty string. */
-    static String withoutExecutor(Node node) {
-        return node.getDescription().getEngine().getLabelsOrDefault(WITHOUT_EXECUTOR_LABEL, "");
-    }
-
     private static String engineName(Node node) {
         String version = node.getDescription().getEngine().getEngineVersion();
-        return version.isEmpty() ? "an engine that has not reported yet" : "Docker Engine " + version;
+        return version.isEmpty() ? "an engine that has not registered yet" : "Docker Engine " + version;
     }
 
     /**
@@ -167,7 +160,7 @@ final class NodeCommands {
         for (Task task : state.tasksOfNode(id)) {
             if (!TaskStates.isTerminal(task)) {
                 transaction.put(
-                        Kind.TASK, NodeLiveness.orphaned(task, now, "the node of the task was removed from the swarm"));
+                        Kind.TASK, NodeLiveness.orphaned(task, now, "the task's node was removed from the swarm"));
             }
         }
         transaction.remove(Kind.NODE, id);

@@ -1,6 +1,6 @@
 package io.skep.control;
 
-/** A reason why a node cannot take a task, in the order in which they are tried. */
+/** The scheduler's filters, in evaluation order. Each is a reason why a node cannot run a task. */
 enum NodeFilter {
     READY("not available for new tasks"),
     RESOURCES("insufficient resources on"),

@@ -9,16 +9,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The conditions that a node must meet to take a task.
+ * The conditions that a node must meet to run a task.
  *
- * <p>Equal ones turn down the same nodes for the same reasons.
+ * <p>Equal instances reject the same nodes for the same reasons.
  *
- * @param requirement what depends on the node alone
- * @param reserved what the task takes from the node
- * @param hostPorts the ports of the node that the task needs
- * @param maxReplicas how many tasks of the service a node may have, or 0 for any number
- * @param serviceId the service whose tasks count for that; empty where it does not matter
- * @param clusterVolumes whether the task mounts volumes of the cluster, which no node has
+ * @param requirement the conditions that depend only on the node
+ * @param reserved the task's resource reservations
+ * @param hostPorts the host-mode ports that the task publishes
+ * @param maxReplicas the maximum number of the service's tasks per node, or 0 for no limit
+ * @param serviceId the service that the maximum applies to; empty if there is no maximum
+ * @param clusterVolumes whether the task mounts cluster (CSI) volumes, which no node supports
  */
 record NodeFilters(
         NodeRequirement requirement,

@@ -9,20 +9,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes by what constraints ask of them, so that who looks for the nodes of a zone need not read the labels of all.
+ * Indexes nodes by constraint key and value, so that finding the nodes of a zone does not scan all labels.
  *
- * <p>For a key such as {@code node.labels.zone} it knows which nodes have which value, in any case. It is made when the
- * key is first asked for, brought up to date from what changed at the loads when it is asked again, and made anew when
- * too much changed. What it names is a selection: a node may have changed its value back and forth and then be named
- * twice, or be named for a value that it had before. So each that is named must still be asked.
+ * <p>For a key such as {@code node.labels.zone} it maps each value, ignoring case, to its nodes. A key is indexed on
+ * first use, updated incrementally from the changed loads, and rebuilt if too much has changed. Lookups return
+ * candidates: a node whose value changed may appear twice or under its old value, so callers must still check each one.
  *
- * <p><b>Bounds.</b> {@value #KEYS_MAX} keys, besides the newest; the least recently used is dropped. For each of them
- * two entries per node at most.
+ * <p><b>Bounds.</b> {@value #KEYS_MAX} keys plus the newest, with LRU eviction, and at most two entries per node and
+ * key.
  */
 final class NodeIndex {
     private static final int KEYS_MAX = 16;
 
-    /** Slots in the order in which they came. */
+    /** Node slots in insertion order. */
     private static final class Slots {
         int[] slots = new int[4];
         int size;

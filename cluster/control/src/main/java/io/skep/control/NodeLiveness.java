@@ -22,25 +22,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's knowledge of which nodes have a live session with some manager.
+ * Tracks, on the leader, which nodes have a live session with a manager.
  *
- * <p>Managers report their sessions every few seconds, which changes nothing in the state; only a node that was lost,
- * or comes back, does. A node is down when the last manager that knew it says that it is lost, which that one knows
- * within seconds (of a manager's own node, the leader says so), or when no manager has reported it for
- * {@link #GRACE_PERIODS} heartbeats. A node whose manager died has that time to appear at another one; a Docker Engine
- * has {@link #GRACE_PERIODS_DOCKER}, as it may learn of the death from a heartbeat without an answer only. A new leader
- * knows nothing yet, so it grants {@link #FIRST_GRACE_PERIODS}.
+ * <p>Managers report their sessions every few seconds. Only a lost or recovered node changes the cluster state. A node
+ * is marked down when the last manager with a session reports it lost, which takes seconds (for a manager's own node,
+ * the leader reports it), or when no manager has reported it for {@link #GRACE_PERIODS} heartbeat periods. A node whose
+ * manager died has that long to reconnect to another. A Docker Engine gets {@link #GRACE_PERIODS_DOCKER}, because it
+ * may notice the failure only through a heartbeat timeout. A new leader has no reports yet and allows
+ * {@link #FIRST_GRACE_PERIODS}.
  *
- * <p>Before that, when no manager has spoken of a node for {@link #DOUBTED_PERIODS} heartbeats, its state is unknown:
- * it keeps its tasks, and gets no new ones.
+ * <p>Before that, after {@link #DOUBTED_PERIODS} periods without a report, the node's state becomes unknown: it keeps
+ * its tasks but gets no new ones.
  *
- * <p>A node may stand in the lists of two managers for a while, after it changed from one to the other: it counts as
- * lost only when the last of them has lost it.
+ * <p>After a node switches managers, both may list it for a while. It is lost only when all of them have lost it.
  *
- * <p>A leader that itself stood still (a paused machine, a long collection) has heard nobody: it grants the time anew
- * when it sees that it did not act for {@link #STALLED_PERIODS} heartbeats.
+ * <p>A stalled leader (a paused VM, a long GC pause) has received no reports. It restarts the grace periods when it
+ * detects that it has not run for {@link #STALLED_PERIODS} periods.
  *
- * <p>The tasks of a node that was down for {@link #ORPHANED_AFTER} are given up. That time begins again with each
+ * <p>The tasks of a node that has been down for {@link #ORPHANED_AFTER} are orphaned. That timer restarts with each new
  * leader.
  */
 final class NodeLiveness implements Loop {
@@ -58,10 +57,10 @@ final class NodeLiveness implements Loop {
     private static final String UNKNOWN_MANAGER = "";
 
     /**
-     * What a manager said of a node: that it lives.
+     * One manager's report that a node is alive.
      *
-     * @param doubtedAt when that is too old to give the node more to do
-     * @param expiresAt when it counts no longer
+     * @param doubtedAt the time after which the node gets no new tasks
+     * @param expiresAt the time at which the report expires
      */
     private record Word(Instant doubtedAt, Instant expiresAt) {
         Word orLater(Word other) {
@@ -112,7 +111,7 @@ final class NodeLiveness implements Loop {
             }
             note(id, manager, word(now, gracePeriods(node)));
             if (node.getStatus().getState() != NodeStatus.State.READY) {
-                setState(transaction, node, NodeStatus.State.READY, NodeCommands.withoutExecutor(node));
+                setState(transaction, node, NodeStatus.State.READY, Nodes.withoutExecutor(node));
             }
         }
         for (String id : report.getLostNodeIdsList()) {
@@ -237,7 +236,7 @@ final class NodeLiveness implements Loop {
         for (Task task : transaction.state().tasksOfNode(nodeId)) {
             int state = task.getStatus().getStateValue();
             if (state >= TaskState.ASSIGNED_VALUE && state <= TaskState.RUNNING_VALUE) {
-                transaction.put(Kind.TASK, orphaned(task, now, "the node of the task was down for too long"));
+                transaction.put(Kind.TASK, orphaned(task, now, "the task's node was down for too long"));
             }
         }
     }

@@ -17,11 +17,11 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What the tasks of one node take from it, kept up to date task by task. */
+/** The resources and host ports that tasks use on one node, updated incrementally. */
 final class NodeLoad {
     private static final int RETIRED = -1;
 
-    /** A port of a node. */
+    /** A host port. */
     record Port(PortConfig.Protocol protocol, int number) {}
 
     private record Named(String kind, String value) {}

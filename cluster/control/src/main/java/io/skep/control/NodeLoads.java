@@ -8,11 +8,11 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loads of all nodes, and a short memory of which of them changed.
+ * Holds the loads of all nodes and a bounded log of their changes.
  *
- * <p>Each node has a slot, a small number that is used again when the node is gone, so that others can keep what they
- * know of nodes in arrays. Who derives something from the loads notes {@link #now()} when it is done and asks later
- * what changed since. The memory is as long as there are nodes: whoever missed more has to look at all nodes anyhow.
+ * <p>Each node has a slot, a small integer that is reused after the node is removed, so that other classes can keep
+ * per-node data in arrays. A consumer records {@link #now()} and later requests the changes since then. The log has
+ * about one entry per node: a consumer that has missed more must rescan all nodes anyway.
  */
 final class NodeLoads {
     private static final int CAPACITY_MIN = 1024;

@@ -6,15 +6,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that meet a requirement, branched by the labels over which tasks are to be spread.
+ * The nodes that meet a requirement, arranged in a tree by the labels of the spread preferences.
  *
- * <p>It is brought up to date from what changed at the loads since it was last used. While a group of tasks is placed
- * from it, {@link GroupPlacement} suspends nodes in the tournaments and brings them back afterwards.
+ * <p>It is updated from the loads that changed since its last use. While a group of tasks is placed,
+ * {@link GroupPlacement} suspends nodes in the tournament trees and restores them afterwards.
  */
 final class NodePool {
     private static final int NO_SEAT = 0;
 
-    /** The nodes that have the same values of the first few labels. */
+    /** The nodes that have the same values for a prefix of the spread labels. */
     static final class Branch {
         final @Nullable Branch parent;
         final String label;
@@ -70,7 +70,7 @@ final class NodePool {
     Branch branchOf(NodeLoad load) {
         Branch branch = branchOfSeat[seats.get(load.slot())];
         if (branch == null) {
-            throw new IllegalArgumentException("not here: node " + load.nodeId());
+            throw new IllegalArgumentException("node " + load.nodeId() + " is not in the pool");
         }
         return branch;
     }

@@ -19,9 +19,9 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * The words for why a node does not take a task: those of the {@link NodeFilters} that it does not pass.
+ * Describes why a node fails the {@link NodeFilters} for a task, and suggests fixes.
  *
- * <p>Whether a node passes is for the filters alone to say; this puts what they compared into words.
+ * <p>The filters alone decide whether a node passes; this class only describes the values that they compared.
  */
 final class NodeReasons {
     /** A constraint is mistyped rather than meant otherwise when so many characters differ from one that exists. */
@@ -73,35 +73,35 @@ final class NodeReasons {
     private String text(NodeFilter filter, NodeLoad load, NodeFilters filters, int ofService) {
         Node node = load.node();
         if (node == null) {
-            return "is gone";
+            return "node was removed";
         }
         return switch (filter) {
-            case READY -> isSeen(node) ? unavailable(node) : "takes no tasks now";
-            case RESOURCES ->
-                isSeen(node) ? shortage(load, node, filters.reserved()) : "has too little left of what it reserves";
+            case READY -> isSeen(node) ? unavailable(node) : "node is not available for new tasks";
+            case RESOURCES -> isSeen(node) ? shortage(load, node, filters.reserved()) : "insufficient resources";
             case PLUGIN -> plugin(node, filters.requirement());
             case CONSTRAINT -> unmet(node, filters.requirement().constraints());
-            case PLATFORM -> "is " + platform(node.getDescription().getPlatform());
+            case PLATFORM ->
+                "unsupported platform " + platform(node.getDescription().getPlatform());
             case FEATURE -> {
                 TaskFeature missing = filters.requirement().missingFeature(node);
-                yield missing == null ? "" : "is too old: " + missing.requirement();
+                yield missing == null ? "" : "engine version too old: " + missing.requirement();
             }
             case HOST_PORT -> taken(node, filters.hostPorts());
             case MAX_REPLICAS ->
-                "has " + ofService + (ofService == 1 ? " task" : " tasks") + " of it, and no more are allowed per node";
-            case VOLUMES -> "has no volumes of type cluster (CSI)";
+                "max replicas per node reached (" + ofService + (ofService == 1 ? " task)" : " tasks)");
+            case VOLUMES -> "cluster (CSI) volumes are not supported";
         };
     }
 
     static String unavailable(Node node) {
         String state = switch (node.getStatus().getState()) {
             case READY -> "";
-            case DOWN -> "is down";
-            case DISCONNECTED -> "has left its managers";
-            default -> "has not been heard of since its manager changed";
+            case DOWN -> "node is down";
+            case DISCONNECTED -> "node is disconnected";
+            default -> "node has not reconnected to a manager yet";
         };
         if (state.isEmpty()) {
-            return node.getSpec().getAvailability() == Availability.DRAIN ? "is drained" : "is paused";
+            return node.getSpec().getAvailability() == Availability.DRAIN ? "node is drained" : "node is paused";
         }
         String message = node.getStatus().getMessage();
         return message.isEmpty() ? state : state + " (" + message + ")";
@@ -112,28 +112,30 @@ final class NodeReasons {
         Resources all = node.getDescription().getResources();
         if (reserved.getMemoryBytes() > load.freeMemoryBytes()) {
             missing.add(shortage(
-                    Words.bytes(reserved.getMemoryBytes()) + " of memory",
+                    "memory",
+                    Words.bytes(reserved.getMemoryBytes()),
                     Words.bytes(load.freeMemoryBytes()),
                     Words.bytes(all.getMemoryBytes())));
         }
         if (reserved.getNanoCpus() > load.freeNanoCpus()) {
             missing.add(shortage(
-                    Words.cpus(reserved.getNanoCpus()) + " CPUs",
+                    "CPUs",
+                    Words.cpus(reserved.getNanoCpus()),
                     Words.cpus(load.freeNanoCpus()),
                     Words.cpus(all.getNanoCpus())));
         }
         for (GenericResource generic : reserved.getGenericList()) {
             if (load.claim(Resources.newBuilder().addGeneric(generic).build()) == null) {
-                missing.add("too few " + kind(generic) + " left");
+                missing.add("insufficient generic resource " + kind(generic));
             }
         }
         // Each kind alone would do where two entries name the same one.
-        return missing.isEmpty() ? "too few resources left" : String.join(", ", missing);
+        return missing.isEmpty() ? "insufficient resources" : String.join(", ", missing);
     }
 
-    private static String shortage(String needed, String free, String all) {
-        return "has too little for " + needed + ": "
-                + (free.equals(all) ? all + " in all" : free + " of " + all + " not reserved");
+    private static String shortage(String resource, String needed, String free, String all) {
+        return "insufficient " + resource + ": needs " + needed + ", "
+                + (free.equals(all) ? "node has " + all : free + " of " + all + " unreserved");
     }
 
     private static String kind(GenericResource generic) {
@@ -147,7 +149,7 @@ final class NodeReasons {
         NodeRequirement.Plugin missing = requirement.missingPlugin(node);
         return missing == null
                 ? ""
-                : "lacks the " + missing.type().toLowerCase(Locale.ROOT) + " plugin " + missing.name();
+                : "missing " + missing.type().toLowerCase(Locale.ROOT) + " plugin " + missing.name();
     }
 
     private String unmet(Node node, List<Constraint> constraints) {
@@ -164,12 +166,12 @@ final class NodeReasons {
         String key = constraint.key();
         String label = Constraint.label(key, node);
         if (label == null || !constraint.equal() || !isSeen(node)) {
-            return "is not " + constraint.text();
+            return "constraint " + constraint.text() + " not satisfied";
         }
         String name = key.substring(key.indexOf(".labels.") + ".labels.".length());
         return label.isEmpty()
-                ? "has no label " + name
-                : "has label " + name + "=" + label + ", not " + constraint.value();
+                ? "missing label " + name
+                : "label " + name + " is " + label + ", not " + constraint.value();
     }
 
     private static String platform(PlatformOrBuilder platform) {
@@ -182,7 +184,7 @@ final class NodeReasons {
             if (Scheduler.takesRoom(task)) {
                 for (NodeLoad.Port port : NodeLoad.hostPorts(task)) {
                     if (wanted.contains(port)) {
-                        taken.add("port " + port.number() + " is taken by "
+                        taken.add("port " + port.number() + " is already in use by "
                                 + (seen.tasks().get(task.getId()) == null ? "another task" : Words.of(task)));
                     }
                 }
@@ -196,13 +198,12 @@ final class NodeReasons {
         Node first = turnedDown.iterator().next();
         return switch (filter) {
             case READY -> availability(turnedDown);
-            case RESOURCES -> List.of(new Hint("reserve less", reservation(filters.reserved())));
-            case PLUGIN ->
-                List.of(new Hint("install the plugin on one of the nodes, or use a driver that they have", ""));
+            case RESOURCES -> List.of(new Hint("lower the resource reservation", reservation(filters.reserved())));
+            case PLUGIN -> List.of(new Hint("install the plugin on a node, or use a driver that is installed", ""));
             case CONSTRAINT -> constraints(filters.requirement().constraints(), task, first);
             case PLATFORM ->
                 List.of(new Hint(
-                        "use an image for " + platform(first.getDescription().getPlatform()) + "; this one is for "
+                        "use an image for " + platform(first.getDescription().getPlatform()) + "; this image supports "
                                 + String.join(
                                         ", ",
                                         filters.requirement().platforms().stream()
@@ -210,13 +211,14 @@ final class NodeReasons {
                                                 .toList()),
                         ""));
             case FEATURE -> List.of(new Hint("upgrade a node, or remove the option from the service", ""));
-            case HOST_PORT -> List.of(new Hint("publish another port, or none of the host's own (mode=ingress)", ""));
+            case HOST_PORT ->
+                List.of(new Hint("publish a different port, or publish through the routing mesh (mode=ingress)", ""));
             case MAX_REPLICAS ->
                 List.of(new Hint(
-                        "allow more on a node",
+                        "allow more replicas per node",
                         "docker service update --replicas-max-per-node " + (filters.maxReplicas() + 1) + " "
                                 + service));
-            case VOLUMES -> List.of(new Hint("mount a volume of type volume instead", ""));
+            case VOLUMES -> List.of(new Hint("use a mount of type=volume instead", ""));
         };
     }
 
@@ -229,7 +231,8 @@ final class NodeReasons {
             if (node.getStatus().getState() == NodeStatus.State.READY) {
                 hints.add(activate(node));
             } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
-                hints.add(new Hint("start " + Words.of(node) + " or its engine, or see why it reaches no manager", ""));
+                hints.add(new Hint(
+                        "start " + Words.of(node) + " and its daemon, or check that it can reach a manager", ""));
             }
             if (hints.size() == 2) {
                 break;
@@ -240,7 +243,7 @@ final class NodeReasons {
 
     static Hint activate(Node node) {
         return new Hint(
-                "let " + Words.of(node) + " take tasks again",
+                "set " + Words.of(node) + " to active",
                 "docker node update --availability active " + Words.shell(Words.of(node)));
     }
 
@@ -271,8 +274,7 @@ final class NodeReasons {
             }
         }
         if (hints.isEmpty()) {
-            hints.add(
-                    new Hint("take a constraint away", "docker service update --constraint-rm CONSTRAINT " + service));
+            hints.add(new Hint("remove a constraint", "docker service update --constraint-rm CONSTRAINT " + service));
         }
         return hints;
     }
@@ -282,7 +284,7 @@ final class NodeReasons {
         if (constraint.actual(example) == null && !key.equals("node.ip")) {
             String near =
                     Nearest.to(key, KEYS.stream().map(known -> known.endsWith(".") ? known + lastPart(key) : known));
-            return instead(constraint, written, "nodes have no " + key, near, constraint.value());
+            return instead(constraint, written, "unknown constraint key " + key, near, constraint.value());
         }
         String label = null;
         Function<Node, Collection<String>> labels = node -> List.of();
@@ -296,7 +298,7 @@ final class NodeReasons {
         if (label != null) {
             Set<String> known = all(labels);
             if (!known.contains(label)) {
-                String text = "no node has a label " + label;
+                String text = "no node has the label " + label;
                 if (known.isEmpty()) {
                     return give(text, key, label, constraint, written, example);
                 }
@@ -304,25 +306,25 @@ final class NodeReasons {
                 String prefix = key.substring(0, key.length() - label.length());
                 return isTypingError(label, nearest)
                         ? instead(constraint, written, text, prefix + nearest, constraint.value())
-                        : give(text + "; the nearest is " + nearest, key, label, constraint, written, example);
+                        : give(text + " (closest match: " + nearest + ")", key, label, constraint, written, example);
             }
         }
         Set<String> values = all(node -> {
             String actual = key.equals("node.ip") ? node.getStatus().getAddr() : constraint.actual(node);
             return actual == null || actual.isEmpty() ? List.of() : List.of(actual);
         });
-        String text = "no node meets " + constraint.text();
+        String text = "no node satisfies " + constraint.text();
         if (constraint.equal() && !values.isEmpty()) {
             String nearest = Nearest.to(constraint.value(), values.stream());
             if (isTypingError(constraint.value(), nearest)) {
                 return instead(constraint, written, text, key, nearest);
             }
-            text += "; there is "
+            text += " (existing values: "
                     + String.join(", ", values.stream().limit(VALUES_MAX).toList())
-                    + (values.size() > VALUES_MAX ? ", …" : "");
+                    + (values.size() > VALUES_MAX ? ", …)" : ")");
         }
         return label == null
-                ? new Hint(text + ": take the constraint away", remove(written))
+                ? new Hint(text + "; remove the constraint", remove(written))
                 : give(text, key, label, constraint, written, example);
     }
 
@@ -354,10 +356,10 @@ final class NodeReasons {
     private Hint give(String text, String key, String label, Constraint constraint, String written, Node example) {
         return constraint.equal() && key.startsWith(Constraint.NODE_LABELS)
                 ? new Hint(
-                        text + ": give it to a node",
+                        text + "; add the label to a node",
                         "docker node update --label-add " + Words.shell(label + "=" + constraint.value()) + " "
                                 + (isSeen(example) ? Words.shell(Words.of(example)) : "NODE"))
-                : new Hint(text + ": take the constraint away", remove(written));
+                : new Hint(text + "; remove the constraint", remove(written));
     }
 
     private String remove(String written) {

@@ -15,14 +15,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a task asks of a node regardless of other tasks, and how it wants nodes told apart. Equal for many services, and
- * answered by a node alike until the node itself changes.
+ * A task's node requirements that do not depend on other tasks, and its spread preferences. Many services share one,
+ * and the result for a node changes only when the node itself does.
  *
- * @param logPlugin the log driver, or null if any node can do it
- * @param generics the kinds of generic resources, of which a node must own some
- * @param reserves whether CPU or memory is reserved
- * @param levels the labels over which tasks are to be spread, outermost first
- * @param features the parts of the spec that older nodes would ignore
+ * @param logPlugin the log driver, or null if every node supports it
+ * @param generics the kinds of generic resource that a node must have
+ * @param reserves whether the task reserves CPU or memory
+ * @param levels the labels to spread tasks over, outermost first
+ * @param features the spec fields that older nodes would ignore
  */
 record NodeRequirement(
         List<Constraint> constraints,
@@ -33,7 +33,7 @@ record NodeRequirement(
         boolean reserves,
         List<String> levels,
         List<TaskFeature> features) {
-    /** A plugin of an engine. */
+    /** An engine plugin. */
     record Plugin(String type, String name) {}
 
     static NodeRequirement of(Task task) {

@@ -4,12 +4,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes among which the one with the fewest tasks is found fast: a tournament, in which the better of each two goes on.
+ * A tournament tree that finds the node with the fewest tasks.
  *
- * <p>A change of one node costs as many comparisons as the tree is high. Where tasks reserve CPU or memory, each game
- * also knows the most that any node below it has left of either, so that the search passes over whole branches of full
- * nodes. Keys are copied from the loads when a node is entered or {@link #update}d. At equal numbers of tasks the lower
- * id wins.
+ * <p>Updating one node costs one comparison per level. If tasks reserve CPU or memory, each inner node also stores the
+ * maximum free CPU and memory below it, so that a search skips subtrees of full nodes. Keys are copied from the loads
+ * when a node is added or {@link #update}d. Ties go to the lower node ID.
  */
 final class NodeTournament {
     private static final int CAPACITY_MIN = 4;
@@ -44,7 +43,7 @@ final class NodeTournament {
     NodeLoad at(int position) {
         NodeLoad load = loads[position];
         if (load == null) {
-            throw new IllegalArgumentException("nobody at " + position);
+            throw new IllegalArgumentException("no node at position " + position);
         }
         return load;
     }

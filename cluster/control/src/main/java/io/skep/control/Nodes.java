@@ -3,9 +3,17 @@ package io.skep.control;
 import io.skep.store.Event;
 import io.skep.wire.Node;
 
-/** Questions about changes of nodes that several control loops ask. */
+/** Node queries shared by commands and control loops. */
 final class Nodes {
+    /** Engine label that the leader adds to a node that cannot run containers; its value is the reason. */
+    static final String WITHOUT_EXECUTOR_LABEL = "io.skep.without-executor";
+
     private Nodes() {}
+
+    /** Returns why a node cannot run containers, or the empty string. */
+    static String withoutExecutor(Node node) {
+        return node.getDescription().getEngine().getLabelsOrDefault(WITHOUT_EXECUTOR_LABEL, "");
+    }
 
     /** Returns whether the change may alter which tasks the node can or must have; most changes of nodes do not. */
     static boolean placementChanges(Event<Node> event) {

@@ -5,7 +5,7 @@ import io.skep.control.access.CommandRules;
 import io.skep.store.ClusterState;
 import io.skep.wire.Command;
 
-/** Refuses commands that their caller may not give, in the manner in which commands are refused. */
+/** Enforces access control on commands by turning a denial into a {@link CommandException}. */
 public final class Permissions {
     private Permissions() {}
 

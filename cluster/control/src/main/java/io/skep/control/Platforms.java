@@ -6,22 +6,22 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * The rules by which an image's platform fits a node's, however either is spelled.
+ * Matches image platforms against node platforms, normalizing architecture aliases.
  *
- * <p>Kernels call themselves {@code x86_64} or {@code armv7l}, images {@code amd64} or {@code arm/v7}. A 32-bit ARM
- * node runs images of its own and of older variants; an image for {@code arm} without variant, and a node that does not
- * tell its own, is taken to fit.
+ * <p>Kernels report {@code x86_64} or {@code armv7l}, where images say {@code amd64} or {@code arm/v7}. A 32-bit ARM
+ * node runs images of its own and older variants. If the image or the node does not specify a variant, they are assumed
+ * to match.
  */
 final class Platforms {
     private static final int VARIANT_UNKNOWN = -1;
     private static final Set<String> OPERATING_SYSTEMS = Set.of("linux", "windows", "darwin", "freebsd");
 
     /**
-     * A platform in one spelling.
+     * A normalized platform.
      *
      * @param os lower case; empty if unknown
-     * @param architecture as images name it; empty if unknown
-     * @param variant of 32-bit ARM: 5 to 7
+     * @param architecture the OCI name; empty if unknown
+     * @param variant the 32-bit ARM variant, 5 to 7
      */
     private record Normal(String os, String architecture, int variant) {}
 

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The ports that the routing mesh publishes, and the services they belong to. */
+/** Allocates the routing mesh's published ports and tracks the service that owns each. */
 final class PortSpace {
     private static final int DYNAMIC_FIRST = 30000;
     private static final int DYNAMIC_LAST = 32767;
@@ -45,7 +45,8 @@ final class PortSpace {
                 return port;
             }
         }
-        throw new AllocationException("all ports from " + DYNAMIC_FIRST + " to " + DYNAMIC_LAST + " are published");
+        throw new AllocationException("all dynamic ports from " + DYNAMIC_FIRST + " to " + DYNAMIC_LAST
+                + " are in use; specify a published port");
     }
 
     private static Key key(PortConfig port) {

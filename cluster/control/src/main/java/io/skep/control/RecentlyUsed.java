@@ -7,7 +7,7 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What was worked out for some keys, within a limit of size: what was not used for longest is dropped first. */
+/** A size-bounded cache that evicts the least recently used values first. */
 final class RecentlyUsed<K, V> {
     private final Map<K, V> values = new LinkedHashMap<>(16, 0.75f, true);
     private final ToLongFunction<V> sizeOf;

@@ -15,7 +15,7 @@ import io.skep.wire.UpdateRegistry;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The command that changes the cluster's registry: whether there is one, and what its names stand for. */
+/** Handles changes to the cluster registry's settings, tags and manifests. */
 final class RegistryCommands {
     private static final int IMAGES_MAX = 20_000;
     private static final int ENTRY_BYTES_MAX = 80 << 10;
@@ -41,26 +41,26 @@ final class RegistryCommands {
             case CHANGE_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,
-                        "the leader does not know this change of the registry: it is of another version");
+                        "the leader does not support this registry change; run the same Skep version on all managers");
         }
         return Answers.ofId(cluster.getId());
     }
 
     private static void check(ClusterState state, Registry settings) {
         if (settings.getPort() < 1 || settings.getPort() > PORT_MAX) {
-            throw invalid("the registry's port must be a number from 1 to " + PORT_MAX);
+            throw invalid("invalid registry port: expected 1 to " + PORT_MAX);
         }
         if (settings.getKeepDays() > KEEP_DAYS_MAX) {
-            throw invalid("images can be kept for " + KEEP_DAYS_MAX + " days at most; 0 keeps them for ever");
+            throw invalid("invalid image retention: expected at most " + KEEP_DAYS_MAX
+                    + " days, or 0 to keep images forever");
         }
         if (settings.getPullThroughCount() > UPSTREAMS_MAX) {
-            throw invalid("images can be pulled through from " + UPSTREAMS_MAX + " registries at most");
+            throw invalid("the pull-through cache supports at most " + UPSTREAMS_MAX + " upstream registries");
         }
         for (String upstream : settings.getPullThroughList()) {
             if (!UPSTREAM.matcher(upstream).matches()) {
-                throw invalid(
-                        "\"" + upstream
-                                + "\" is no registry to pull through from: name it as images do, such as docker.io or nas.home:5000");
+                throw invalid("invalid pull-through registry \"" + upstream
+                        + "\": expected HOST[:PORT], such as docker.io or nas.home:5000");
             }
         }
         for (Service service : state.services().values()) {
@@ -68,9 +68,9 @@ final class RegistryCommands {
                 if (settings.getEnabled() && port.getPublishedPort() == settings.getPort()) {
                     throw new CommandException(
                             Code.FAILED_PRECONDITION,
-                            "port " + settings.getPort() + " is published by the service "
+                            "port " + settings.getPort() + " is already published by service "
                                     + service.getSpec().getAnnotations().getName()
-                                    + ": give the registry another one with --port");
+                                    + "; choose another registry port with --port");
                 }
             }
         }
@@ -80,26 +80,27 @@ final class RegistryCommands {
         if (!cluster.getRegistry().getEnabled()) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
-                    "the cluster has no registry: an administrator says \"skep registry up\"");
+                    "the cluster registry is not enabled; an administrator can enable it with \"skep registry up\"");
         }
         for (RegistryImage image : images) {
             String id = image.getId();
             if (id.length() > NAME_LENGTH_MAX || !NAME.matcher(id).matches()) {
-                throw invalid("\"" + id + "\" is no name of an image");
+                throw invalid("invalid image name \"" + id + "\": expected REPOSITORY:TAG or REPOSITORY@DIGEST");
             }
             if (RegistryNames.isDigest(id) && !RegistryNames.reference(id).equals(image.getDigest())) {
-                throw invalid("the image " + id + " cannot be " + image.getDigest());
+                throw invalid("image " + id + " does not match its manifest digest " + image.getDigest());
             }
             if (transaction.state().registryImages().size() >= IMAGES_MAX
                     && transaction.state().registryImages().get(id) == null) {
                 throw new CommandException(
                         Code.RESOURCE_EXHAUSTED,
-                        "the registry has " + IMAGES_MAX + " tags and manifests already: remove some with"
-                                + " \"skep registry rm\", or let it with \"skep registry up --keep DAYS\"");
+                        "registry limit of " + IMAGES_MAX + " tags and manifests reached; remove some with"
+                                + " \"skep registry rm\", or set a retention period"
+                                + " with \"skep registry up --keep DAYS\"");
             }
             if (image.getSerializedSize() > ENTRY_BYTES_MAX) {
-                throw invalid("the entry of " + id + " is larger than " + ENTRY_BYTES_MAX
-                        + " bytes: push a manifest with fewer annotations or entries");
+                throw invalid("the registry entry for " + id + " is larger than " + ENTRY_BYTES_MAX
+                        + " bytes; push a manifest with fewer annotations or entries");
             }
             renewReplaced(transaction, image);
             transaction.put(Kind.REGISTRY_IMAGE, image);

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Which images leave the cluster's registry by their age: those that no service uses, nor would use after a rollback,
- * and that belong to nothing that stays.
+ * Selects expired images in the cluster registry: those past their retention period that no service uses or would use
+ * after a rollback, and that no retained image refers to.
  */
 public final class RegistryExpiry {
     /** How long a manifest stays that lost its last tag to another: time to go back to it. */

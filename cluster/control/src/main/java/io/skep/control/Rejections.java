@@ -7,10 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why each node is turned down for tasks that no node takes, kept so that only nodes that changed are asked again.
+ * Caches each node's rejection reason for unschedulable tasks, so that only changed nodes are evaluated again.
  *
- * <p>Tasks that cannot be placed say why in their status, and what they say must be so: each node counts under the
- * first filter that it does not pass.
+ * <p>Unschedulable tasks report these reasons in their status, so the counts must be exact: each node counts under the
+ * first filter that it fails.
  */
 final class Rejections {
     private final NodeFilters filters;

@@ -13,7 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The loop that lets the tasks of removed services go, whatever their mode. */
+/** Marks the tasks of removed services for removal, whatever the service mode. */
 final class RemovedServices implements Loop {
     private final Set<String> removed = new LinkedHashSet<>();
     private final ArrayDeque<String> tasksToRemove = new ArrayDeque<>();

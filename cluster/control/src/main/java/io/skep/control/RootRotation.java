@@ -19,12 +19,12 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads the nodes to another root certificate, when the cluster is to have one.
+ * Drives a root CA rotation to completion.
  *
- * <p>From the begin of a rotation certificates are signed with the new key. Nodes that have none of these yet are asked
- * to renew theirs, {@link #BATCH} every {@link #PERIOD}. When all have one, the new root takes the place of the old one
- * and there are new join tokens, as those hold its digest. A node that is down holds this up until it is back or
- * removed: it would not know anybody any more.
+ * <p>From the start of a rotation, certificates are signed with the new key. Nodes without such a certificate are told
+ * to renew, {@link #BATCH} nodes every {@link #PERIOD}. When all have renewed, the new root replaces the old one and
+ * the join tokens, which contain its digest, are regenerated. A node that is down blocks the rotation until it returns
+ * or is removed, because it would no longer trust any peer.
  */
 final class RootRotation implements Loop {
     static final int BATCH = 30;
@@ -102,8 +102,8 @@ final class RootRotation implements Loop {
                         .setCaKey(rotation.getCaKey())
                         .setCaCertHash(root.digest())
                         .setJoinTokens(JoinTokens.newBuilder()
-                                .setWorker(ClusterCommands.newToken(ids, rotation.getCaCert()))
-                                .setManager(ClusterCommands.newToken(ids, rotation.getCaCert())))
+                                .setWorker(ClusterKeys.newJoinToken(ids, rotation.getCaCert()))
+                                .setManager(ClusterKeys.newJoinToken(ids, rotation.getCaCert())))
                         .setLastForcedRotation(cluster.getRootCa().getLastForcedRotation()))
                 .build();
     }
@@ -112,7 +112,8 @@ final class RootRotation implements Loop {
         try {
             return TrustRoot.parse(pem);
         } catch (CredentialException e) {
-            throw new IllegalStateException("the new root was read before", e);
+            throw new IllegalStateException(
+                    "failed to parse the new root CA certificate, which was validated earlier", e);
         }
     }
 

@@ -26,38 +26,38 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loop that gives tasks to nodes.
+ * Assigns pending tasks to nodes.
  *
- * <p>The waiting tasks of one version of a service form a group, which is placed together. A group is tried as soon as
- * it gets a task; what could not be placed says why in its status, and is tried again {@value #RETRY_DELAY_MILLIS} ms
- * after a node changed or a task took or let go of something, so that many such changes cost one try. Tasks that belong
- * to a node from the start (global services, attachments) only need its consent.
+ * <p>The pending tasks of one service version form a group and are placed together. A group is tried as soon as it
+ * gains a task. Tasks that cannot be placed report the reason in their status and are retried
+ * {@value #RETRY_DELAY_MILLIS} ms after a node changes or a task acquires or releases resources, so that a burst of
+ * changes costs one attempt. Preassigned tasks (global services, network attachments) are only checked against their
+ * node.
  *
- * <p><b>What is decided</b> is what one gets by asking every node for every group, and taking the best of those that
- * agree: tests hold this class against that plain algorithm. <b>How</b> it is decided avoids to ask every node:
+ * <p><b>The result</b> is the same as evaluating every node for every group and picking the best eligible one; tests
+ * compare this class with that reference algorithm. <b>The implementation</b> avoids the full scan:
  *
  * <ul>
- *   <li>{@link NodeLoads} know what tasks take from each node, kept one task at a time, and which nodes changed lately.
- *       How many tasks of a service a node has is kept per service, for nodes that have some.
- *   <li>What groups ask of a node regardless of its tasks is the same for many of them ({@link NodeRequirement}). The
- *       nodes that meet it are a {@link NodePool}, made when first asked for and brought up to date, when it is used
- *       again, from the nodes that changed since. In it, {@link NodeTournament}s order nodes by their tasks, so that
- *       the best is found, and its new task counted, in the logarithm of their number. Constraints that name a value
- *       lead to a pool's nodes by the {@link NodeIndex}.
- *   <li>{@link GroupPlacement} handles what differs from service to service: nodes with tasks of this one and nodes on
- *       which it failed, usually few, are taken out of the tournaments for the time.
- *   <li>Why no node takes a task is asked only when none does. {@link Rejections} then keep each node's reason, so that
- *       the next try asks only nodes that changed; groups that ask for the same share it. As long as no node agrees and
- *       the reasons stay the same, a try costs nothing per task.
+ *   <li>{@link NodeLoads} incrementally tracks the resources used on each node and which nodes changed recently. Task
+ *       counts are kept per service, only for nodes that have its tasks.
+ *   <li>Many groups share one {@link NodeRequirement}. The nodes that meet it form a {@link NodePool}, built on first
+ *       use and later updated from the changed nodes. Its {@link NodeTournament}s order nodes by task count, so picking
+ *       the best node and counting its new task take logarithmic time. Equality constraints find a pool's nodes through
+ *       the {@link NodeIndex}.
+ *   <li>{@link GroupPlacement} handles the per-service criteria: the usually few nodes that have tasks or failures of
+ *       the service are temporarily removed from the tournament trees.
+ *   <li>Rejection reasons are computed only when no node is eligible. {@link Rejections} caches them per node, so a
+ *       retry evaluates only changed nodes, and groups with equal filters share the cache. While no node is eligible
+ *       and the reasons are unchanged, a retry has no per-task cost.
  * </ul>
  *
- * <p>A task is placed in O(log nodes), and a group costs O(its service's tasks). A requirement that nobody had of late
- * costs O(nodes), and so does the first task that no node takes.
+ * <p>Placing a task costs O(log nodes), and a group costs O(tasks of its service). An uncached requirement costs
+ * O(nodes), as does the first unschedulable task.
  *
- * <p><b>Bounds.</b> Pools hold at most {@value #POOLED_PER_NODE_MAX} entries per node in all, besides the newest;
- * reasons are kept for {@value #REASONS_MAX} pairs of node and group, besides the newest. The least recently used are
- * dropped. Failures are forgotten after five minutes. Everything else belongs to a node, a service or a task that is
- * there, and goes with it. All of it follows from the state, and is made anew by the constructor.
+ * <p><b>Bounds.</b> All pools except the newest together hold at most {@value #POOLED_PER_NODE_MAX} entries per node.
+ * Reasons are cached for {@value #REASONS_MAX} node-group pairs plus the newest group. Both caches use LRU eviction.
+ * Failures expire after five minutes. All other data belongs to an existing node, service or task and is removed with
+ * it. The constructor rebuilds everything from the state.
  */
 final class Scheduler implements Loop {
     static final int RETRY_DELAY_MILLIS = 50;
@@ -70,7 +70,7 @@ final class Scheduler implements Loop {
     private static final String ASSIGNED = "scheduler assigned task to node";
     private static final String CONFIRMED = "scheduler confirmed task can run on preassigned node";
 
-    /** Tasks that ask for the same: those of one version of a service, or one task without service. */
+    /** Identifies tasks with the same spec: those of one service version, or one task without a service. */
     private record Group(String serviceId, Version version, String taskId) {
         static Group of(Task task) {
             String service = task.getServiceId();
@@ -78,7 +78,7 @@ final class Scheduler implements Loop {
         }
     }
 
-    /** The waiting tasks of a group, and why they wait. */
+    /** The pending tasks of a group and the reason why they are pending. */
     private static final class Waiting {
         final Map<String, Task> tasks = new LinkedHashMap<>();
         /** What all tasks that waited at the last try give as reason, unless some came or changed since. */
@@ -93,7 +93,7 @@ final class Scheduler implements Loop {
         }
     }
 
-    /** The filters for the task that asked last, which are those for many that ask next. */
+    /** Caches the filters of the last task, which the following tasks usually share. */
     private static final class LastFilters {
         private @Nullable Task task;
         private @Nullable NodeFilters filters;
@@ -361,7 +361,7 @@ final class Scheduler implements Loop {
         return retryAt;
     }
 
-    /** Is shown a node, with what a task asks of it. */
+    /** Visits a node together with a task's filters. */
     @FunctionalInterface
     interface NodeVisitor {
         /**
@@ -406,7 +406,7 @@ final class Scheduler implements Loop {
     private void endNeverStarted(Transaction transaction, Instant now, String taskId) {
         Task task = transaction.state().tasks().get(taskId);
         if (task != null && isToEndUnstarted(task)) {
-            TaskStatus status = status(TaskState.SHUTDOWN, "shut down before it had a node", now);
+            TaskStatus status = status(TaskState.SHUTDOWN, "shut down before it was assigned to a node", now);
             transaction.put(Kind.TASK, task.toBuilder().setStatus(status).build());
         }
     }

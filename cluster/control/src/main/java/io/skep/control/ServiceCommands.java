@@ -26,7 +26,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The commands that make, change and remove services. */
+/** Handles the commands that create, update, roll back and remove services. */
 final class ServiceCommands {
     private final IdSource ids;
 
@@ -72,7 +72,7 @@ final class ServiceCommands {
                 throw new CommandException(
                         Code.FAILED_PRECONDITION,
                         "service " + service.getId() + " cannot be rolled back: " + missing
-                                + " of its previous spec does not exist any more; update the service instead");
+                                + " of its previous spec no longer exists; update the service instead");
             }
         } else {
             updated = updated(state, service, now, request);
@@ -222,7 +222,8 @@ final class ServiceCommands {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
                     "port '" + registry.getPort()
-                            + "' is already in use by the cluster's registry: publish another one, or move that with \"skep registry up --port PORT\"");
+                            + "' is already in use by the cluster registry; publish another port, or move the registry"
+                            + " with \"skep registry up --port PORT\"");
         }
         for (Service other : state.services().values()) {
             if (other.getId().equals(serviceId)) {

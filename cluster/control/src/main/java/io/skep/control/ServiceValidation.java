@@ -26,8 +26,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The checks of a service spec that need nothing but the spec. The texts are those that users and their tools know from
- * Docker.
+ * Validates a service spec without consulting the cluster state. Messages match Docker's, because users and tools
+ * depend on them.
  */
 final class ServiceValidation {
     private static final long NANO_CPUS_MIN = 1_000_000;
@@ -129,7 +129,7 @@ final class ServiceValidation {
             if (generic.hasNamedResourceSpec()) {
                 throw invalid("invalid argument for resource "
                         + generic.getNamedResourceSpec().getKind()
-                        + ": a service asks for a number of them, not for one by its name");
+                        + ": a service must request a count, not a named resource");
             }
         }
     }
@@ -223,7 +223,7 @@ final class ServiceValidation {
     private static void requirePort(int port) {
         long unsigned = Integer.toUnsignedLong(port);
         if (unsigned > PORT_MAX) {
-            throw invalid("EndpointSpec: port " + unsigned + " is not in 0 to " + PORT_MAX);
+            throw invalid("EndpointSpec: invalid port " + unsigned + ": expected 0 to " + PORT_MAX);
         }
     }
 

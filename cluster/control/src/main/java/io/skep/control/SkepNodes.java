@@ -4,7 +4,7 @@ import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
 
-/** Tells nodes of Skep from Docker Engines: only these become managers, and answer what managers ask of a node. */
+/** Distinguishes Skep nodes from Docker Engines. Only Skep nodes can become managers and serve calls from managers. */
 public final class SkepNodes {
     /** The engine label by which a node of Skep is known. */
     public static final String LABEL = "io.skep.version";

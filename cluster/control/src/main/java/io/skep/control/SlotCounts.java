@@ -3,16 +3,16 @@ package io.skep.control;
 import java.util.Arrays;
 
 /**
- * A number for each of some slots (see {@link NodeLoads}), 0 for all others.
+ * Maps node slots (see {@link NodeLoads}) to counts, with a default of 0.
  *
- * <p>A hash table of two arrays with open addressing: where a million entries must fit, objects would take ten times
- * the memory. It shrinks when entries go.
+ * <p>An open-addressing hash table in two int arrays: with a million entries, boxed objects would need ten times the
+ * memory. It shrinks as entries are removed.
  */
 final class SlotCounts {
     private static final int CAPACITY_MIN = 4;
     private static final int FREE = -1;
 
-    /** What to do with an entry. */
+    /** Visits one entry. */
     @FunctionalInterface
     interface Visitor {
         void visit(int slot, int count);

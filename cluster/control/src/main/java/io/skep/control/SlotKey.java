@@ -4,8 +4,7 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 
 /**
- * The place of one instance of a service, which its tasks fill one after the other: a number, or for global services a
- * node.
+ * Identifies one instance of a service, which successive tasks occupy: a slot number, or a node for global services.
  *
  * @param serviceId the service
  * @param slot the number; 0 for global services

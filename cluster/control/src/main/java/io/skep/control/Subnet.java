@@ -7,10 +7,10 @@ import java.net.UnknownHostException;
 import java.util.Arrays;
 
 /**
- * A block of IP addresses, such as 10.0.1.0/24; its addresses are named by their distance from the first one.
+ * A CIDR block, such as 10.0.1.0/24. Addresses are identified by their offset from the first one.
  *
  * @param first the first address, as a number
- * @param prefix how many leading bits all addresses share
+ * @param prefix the prefix length
  * @param bits 32 for IPv4, 128 for IPv6
  */
 record Subnet(BigInteger first, int prefix, int bits) {
@@ -28,7 +28,7 @@ record Subnet(BigInteger first, int prefix, int bits) {
     static Subnet parse(String text) {
         int slash = text.indexOf('/');
         if (slash < 0) {
-            throw new IllegalArgumentException("'" + text + "' has no prefix length");
+            throw new IllegalArgumentException("invalid subnet \"" + text + "\": expected ADDRESS/PREFIX");
         }
         byte[] address = parseAddress(text.substring(0, slash));
         int bits = address.length * Byte.SIZE;
@@ -48,7 +48,7 @@ record Subnet(BigInteger first, int prefix, int bits) {
         String host = slash < 0 ? text : text.substring(0, slash);
         boolean fourParts = host.chars().filter(c -> c == '.').count() == 3;
         if (host.isEmpty() || host.indexOf('%') >= 0 || (host.indexOf(':') < 0 && !fourParts)) {
-            throw new IllegalArgumentException("'" + host + "' is no IP address");
+            throw new IllegalArgumentException("invalid IP address \"" + host + "\"");
         }
         return InetAddress.ofLiteral(host).getAddress();
     }
@@ -58,10 +58,11 @@ record Subnet(BigInteger first, int prefix, int bits) {
         try {
             prefix = Integer.parseInt(digits);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("'" + text + "' has no prefix length", e);
+            throw new IllegalArgumentException("invalid subnet \"" + text + "\": expected a numeric prefix length", e);
         }
         if (prefix < 0 || prefix > bits) {
-            throw new IllegalArgumentException("'" + text + "' has a prefix length out of range");
+            throw new IllegalArgumentException(
+                    "invalid subnet \"" + text + "\": expected a prefix length from 0 to " + bits);
         }
         return prefix;
     }
@@ -129,7 +130,8 @@ record Subnet(BigInteger first, int prefix, int bits) {
             InetAddress parsed = InetAddress.getByAddress(address);
             return parsed instanceof Inet4Address ? parsed.getHostAddress() : compressed(address);
         } catch (UnknownHostException e) {
-            throw new IllegalArgumentException("an address has 4 or 16 bytes, not " + address.length, e);
+            throw new IllegalArgumentException(
+                    "invalid address length " + address.length + ": expected 4 or 16 bytes", e);
         }
     }
 

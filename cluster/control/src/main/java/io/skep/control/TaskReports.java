@@ -16,7 +16,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What nodes report about their tasks, taken into the state. */
+/** Applies the task status updates that nodes report. */
 final class TaskReports {
     private static final Logger LOG = LoggerFactory.getLogger(TaskReports.class);
     private static final int SHARED_LENGTH_MAX = 64;
@@ -45,7 +45,11 @@ final class TaskReports {
         for (TaskStatusUpdate update : node.getUpdatesList()) {
             Task task = transaction.state().tasks().get(update.getTaskId());
             if (task != null && !task.getNodeId().equals(node.getNodeId())) {
-                LOG.warn("node {} reports about task {}, which is not its own", node.getNodeId(), task.getId());
+                LOG.warn(
+                        "control: ignoring status report for a task that is"
+                                + " assigned to another node: node.id={} task.id={}",
+                        node.getNodeId(),
+                        task.getId());
                 return false;
             }
         }

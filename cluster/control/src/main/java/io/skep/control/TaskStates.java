@@ -12,7 +12,7 @@ import io.skep.wire.TaskState;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Questions about the state of a task that several control loops ask. */
+/** Task state queries shared by the control loops. */
 final class TaskStates {
     private TaskStates() {}
 
@@ -29,7 +29,7 @@ final class TaskStates {
         };
     }
 
-    /** Returns whether the task is to run, or has completed a job, rather than to go. */
+    /** Returns whether the desired state is at most COMPLETE, that is, the task is not being shut down. */
     static boolean isWanted(Task task) {
         return task.getDesiredStateValue() <= TaskState.COMPLETE_VALUE;
     }
@@ -78,7 +78,7 @@ final class TaskStates {
         return service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob();
     }
 
-    /** Wishes for another state of the task; a wish only ever grows. */
+    /** Raises the task's desired state; it is never lowered. */
     static void desire(Transaction transaction, Task task, TaskState desired) {
         Task current = transaction.state().tasks().get(task.getId());
         if (current != null && current.getDesiredStateValue() < desired.getNumber()) {

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What happened to a task, and what it waits for, in words. */
+/** Describes a task's history and current status, and suggests fixes. */
 final class TaskStory {
     private static final int KILLED = 137;
     private static final int NOT_EXECUTABLE = 126;
@@ -56,7 +56,7 @@ final class TaskStory {
     String nodeOf(Task task) {
         Node node = state.nodes().get(task.getNodeId());
         if (node == null) {
-            return "a node that is gone";
+            return "a removed node";
         }
         return seen.nodes().get(node.getId()) == null ? "another node" : Words.of(node);
     }
@@ -112,12 +112,13 @@ final class TaskStory {
         String doing = doing(service, task);
         if (before != null && failed(before) && TaskStates.sameVersion(before, task)) {
             return Said.of(
-                    failures(service, before) + "; now it " + doing,
+                    failures(service, before) + "; the new task " + doing,
                     afterFailure(before).toArray(Hint[]::new));
         }
         if (before != null && !before.getNodeId().equals(task.getNodeId()) && TaskStates.sameVersion(before, task)) {
-            String moved = "moved from " + nodeOf(before) + " to " + nodeOf(task) + ", as it " + end(before, task);
-            return Said.of(runs(task) ? moved : moved + "; now it " + doing, left(task, before));
+            String moved = "rescheduled from " + nodeOf(before) + " to " + nodeOf(task) + " because the previous task "
+                    + end(before, task);
+            return Said.of(runs(task) ? moved : moved + "; the new task " + doing, left(task, before));
         }
         return Said.of(doing);
     }
@@ -129,24 +130,33 @@ final class TaskStory {
             boolean stopping = slots.tasks(state, SlotKey.of(service, task)).stream()
                     .anyMatch(other -> !other.getId().equals(task.getId()) && !TaskStates.isStopped(state, other));
             return stopping
-                    ? "waits on " + node + " until the task before it has stopped"
-                    : "starts on " + node + " in " + Words.time(Duration.between(now, startAt)) + " (restart delay)";
+                    ? "is waiting on " + node + " for the previous task to stop"
+                    : "will start on " + node + " in " + Words.time(Duration.between(now, startAt))
+                            + " (restart delay)";
         }
         String age = age(task);
         String obstacle = task.getStatus().getErr();
         if (!obstacle.isEmpty() && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
-            return "has been on " + node + " for " + age + " and " + (obstacle.startsWith("waits") ? "" : "waits: ")
-                    + obstacle;
+            return "has been on " + node + " for " + age + " and " + waitingPrefix(obstacle) + obstacle;
         }
         return switch (task.getStatus().getState()) {
-            case ASSIGNED, ACCEPTED -> "was given to " + node + " " + age + " ago, which has yet to begin with it";
+            case ASSIGNED, ACCEPTED ->
+                "was assigned to " + node + " " + age + " ago, but the node has not started preparing it";
             case PREPARING ->
-                "is being prepared on " + node + " for " + age + ": image " + Words.imageOf(task.getSpec())
-                        + ", networks and volumes";
+                "has been preparing on " + node + " for " + age + ": pulling image " + Words.imageOf(task.getSpec())
+                        + ", setting up networks and volumes";
             case READY -> "is ready on " + node + " and about to start";
-            case STARTING -> "has been starting on " + node + " for " + age + ": its health check has yet to pass";
-            default -> "runs on " + node + " for " + age;
+            case STARTING -> "has been starting on " + node + " for " + age + ": its health check has not passed yet";
+            default -> "has been running on " + node + " for " + age;
         };
+    }
+
+    /** Some status errors already say that the task is waiting; older nodes start them with "waits". */
+    private static String waitingPrefix(String error) {
+        if (error.startsWith("waits")) {
+            return "";
+        }
+        return error.startsWith("waiting") ? "is " : "is waiting: ";
     }
 
     // ---- tasks without a node
@@ -154,7 +164,7 @@ final class TaskStory {
     private Said waiting(Task task, @Nullable Task before) {
         if (task.getStatus().getState() != TaskState.PENDING) {
             String error = task.getStatus().getErr();
-            return Said.of("pending: waits for addresses in its networks" + (error.isEmpty() ? "" : ": " + error));
+            return Said.of("pending: waiting for network allocation" + (error.isEmpty() ? "" : ": " + error));
         }
         Said said = placement(task);
         if (before == null || before.getNodeId().isEmpty()) {
@@ -165,7 +175,7 @@ final class TaskStory {
         return new Said(said.text(), said.places(), hints);
     }
 
-    /** A node that does not take a task. */
+    /** A node and the filters that rejected it. */
     private record TurnedDown(Node node, List<NodeFilter> by) {}
 
     /** Returns why no node takes the task: one that has a node from the start needs only that. */
@@ -193,18 +203,19 @@ final class TaskStory {
             });
             if (!accepting.isEmpty()) {
                 String first = accepting.getFirst();
-                return Said.of("pending: about to get a node, " + (first.isEmpty() ? "one" : first) + " can take it");
+                return Said.of(
+                        "pending: about to be scheduled; " + (first.isEmpty() ? "a node" : first) + " can run it");
             }
             return turnedDown.isEmpty()
-                    ? Said.of("pending: there is no node")
+                    ? Said.of("pending: no nodes to schedule it on")
                     : new Said(
-                            "pending: no node can take it",
+                            "pending: no suitable node",
                             Findings.places(names),
                             hints(turnedDown, filters, task, words));
         });
     }
 
-    /** Returns what helps with the nodes that want least to take the task: there is no use in the half of a way. */
+    /** Returns fixes for the nodes that fail the fewest filters, since a partial fix does not help. */
     private static List<Hint> hints(List<TurnedDown> nodes, NodeFilters filters, Task task, NodeReasons words) {
         int fewest = nodes.stream().mapToInt(node -> node.by().size()).min().orElse(0);
         Map<NodeFilter, List<Node>> nearest = new TreeMap<>();
@@ -225,12 +236,12 @@ final class TaskStory {
     private Said ended(Service service, Task task) {
         if (task.getStatus().getState() == TaskState.COMPLETE) {
             return TaskStates.isJob(service)
-                    ? Said.of("is done: it ended well on " + nodeOf(task) + " " + age(task) + " ago")
+                    ? Said.of("completed on " + nodeOf(task) + " " + age(task) + " ago")
                     : Said.of(
-                            "ended by itself " + age(task) + " ago, and is not restarted: its restart condition is "
-                                    + condition(task),
+                            "exited successfully " + age(task)
+                                    + " ago and will not be restarted: its restart condition is " + condition(task),
                             new Hint(
-                                    "restart it whenever it ends",
+                                    "restart it whenever it exits",
                                     "docker service update --restart-condition any "
                                             + Words.shell(Words.nameOf(service))));
         }
@@ -241,12 +252,13 @@ final class TaskStory {
         if (restarts.mayRestart(state, service, task)) {
             return new Said(failures(service, task), List.of(), hints);
         }
-        hints.add(new Hint("try again", "docker service update --force " + Words.shell(Words.nameOf(service))));
+        hints.add(new Hint(
+                "redeploy the service", "docker service update --force " + Words.shell(Words.nameOf(service))));
         String why = task.getSpec().getRestart().getMaxAttempts() > 0
                         && task.getSpec().getRestart().getCondition() != RestartCondition.NONE
-                ? "its " + task.getSpec().getRestart().getMaxAttempts() + " restarts are used up"
+                ? "it reached its limit of " + task.getSpec().getRestart().getMaxAttempts() + " restart attempts"
                 : "its restart condition is " + condition(task);
-        return new Said(failures(service, task) + ", and is not restarted: " + why, List.of(), hints);
+        return new Said(failures(service, task) + "; it will not be restarted: " + why, List.of(), hints);
     }
 
     private static String condition(Task task) {
@@ -275,10 +287,11 @@ final class TaskStory {
                 }
             }
         }
-        String often = count > 1 ? count + " times in " + Words.time(Duration.between(first, now)) + ", last " : "";
+        String often =
+                count > 1 ? count + " times in " + Words.time(Duration.between(first, now)) + ", most recently " : "";
         return switch (last.getStatus().getState()) {
             case REJECTED ->
-                "was refused " + often + "by " + nodeOf(last) + " " + age(last) + " ago" + afterColon(last);
+                "was rejected " + often + "by " + nodeOf(last) + " " + age(last) + " ago" + afterColon(last);
             default -> "failed " + often + "on " + nodeOf(last) + " " + age(last) + " ago" + afterColon(last);
         };
     }
@@ -302,13 +315,13 @@ final class TaskStory {
         String node = nodeOf(task);
         switch (task.getStatus().getState()) {
             case FAILED -> {
-                return "failed there " + age(task) + " ago" + afterColon(task);
+                return "failed " + age(task) + " ago" + afterColon(task);
             }
             case REJECTED -> {
-                return "was refused there " + age(task) + " ago" + afterColon(task);
+                return "was rejected " + age(task) + " ago" + afterColon(task);
             }
             case COMPLETE -> {
-                return "ended by itself " + age(task) + " ago";
+                return "exited successfully " + age(task) + " ago";
             }
             default -> {
                 // What the node did to it, or what the cluster wanted.
@@ -319,10 +332,10 @@ final class TaskStory {
             return "was replaced by an update " + age(task) + " ago";
         }
         if (home != null && home.getSpec().getAvailability() == Availability.DRAIN) {
-            return "had to leave: " + node + " is drained";
+            return "was evicted: " + node + " is drained";
         }
         if (TaskStates.losesTasks(home)) {
-            return "was lost: " + node + (home == null ? "" : " is down");
+            return "was lost: " + (home == null ? "its node was removed" : node + " is down");
         }
         if (task.getStatus().getMessage().contains("host shut down")) {
             return "was stopped " + age(task) + " ago, when " + node + " shut down";
@@ -331,8 +344,8 @@ final class TaskStory {
             return "was lost: " + task.getStatus().getMessage();
         }
         return next == null
-                ? "was stopped " + age(task) + " ago: its service was scaled down, changed or removed"
-                : "was stopped " + age(task) + " ago, when its node was drained, down or lost its managers";
+                ? "was stopped " + age(task) + " ago: its service was scaled down, updated or removed"
+                : "was stopped " + age(task) + " ago, when its node was drained, down or disconnected";
     }
 
     /** Returns what helps after a failure, by what is known of it. */
@@ -342,20 +355,20 @@ final class TaskStory {
         String service = Words.shell(task.getServiceAnnotations().getName());
         if (error.contains("address already in use") || error.contains("port is already allocated")) {
             return List.of(new Hint(
-                    "stop the process that holds the port on " + nodeOf(task) + ", or publish another port", ""));
+                    "stop the process that uses the port on " + nodeOf(task) + ", or publish another port", ""));
         }
         if (task.getStatus().getState() == TaskState.REJECTED) {
             if (error.contains("bind source path does not exist")) {
                 return List.of(new Hint(
-                        "create that path on " + nodeOf(task) + ", or keep the service off that node",
+                        "create the bind mount's source path on " + nodeOf(task) + ", or exclude that node",
                         "docker service update --constraint-add " + Words.shell("node.id!=" + task.getNodeId()) + " "
                                 + service));
             }
             if (error.contains("image") || error.contains("manifest") || error.contains("pull")) {
                 String image = Words.imageOf(spec);
                 return List.of(new Hint(
-                        "check the name and that " + nodeOf(task) + " reaches the registry; if it wants a password, log"
-                                + " in and pass it on",
+                        "check the image name and that " + nodeOf(task) + " can reach the registry; for a private"
+                                + " image, run docker login and send the credentials to the nodes",
                         "docker service update --with-registry-auth --image " + Words.shell(image) + " " + service));
             }
             return List.of();
@@ -363,19 +376,20 @@ final class TaskStory {
         List<Hint> hints = new ArrayList<>();
         int exitCode = task.getStatus().getContainer().getExitCode();
         if (error.contains("exec format")) {
-            hints.add(new Hint("use an image for the platform of " + nodeOf(task), ""));
+            hints.add(new Hint("use an image built for the platform of " + nodeOf(task), ""));
         } else if (exitCode == KILLED) {
             hints.add(new Hint(
-                    "it was killed, perhaps for want of memory: allow it more",
+                    "it was killed (exit code 137), possibly out of memory; raise its memory limit",
                     "docker service update --limit-memory SIZE " + service));
         } else if (exitCode == NOT_EXECUTABLE || exitCode == NOT_FOUND) {
-            hints.add(new Hint("its command cannot be run: see whether the image has it", ""));
+            hints.add(
+                    new Hint("its command could not be run; check that it exists in the image and is executable", ""));
         }
-        hints.add(new Hint("read what it wrote", "docker service logs " + Words.shell(task.getId())));
+        hints.add(new Hint("check its logs", "docker service logs " + Words.shell(task.getId())));
         return hints;
     }
 
-    /** Returns a word on volumes that stayed behind on the node of an earlier task. */
+    /** Returns a hint about local volumes that remain on the previous task's node. */
     private Hint[] left(Task task, Task before) {
         List<String> volumes = task.getSpec().getContainer().getMountsList().stream()
                 .filter(mount -> mount.getType() == Mount.Type.VOLUME
@@ -388,12 +402,14 @@ final class TaskStory {
         if (volumes.isEmpty() || before.getNodeId().equals(task.getNodeId())) {
             return new Hint[0];
         }
-        String which = volumes.size() == 1 ? "its volume " : "its volumes ";
+        String which = volumes.size() == 1 ? "its local volume " : "its local volumes ";
         return new Hint[] {
             new Hint(
                     which + String.join(", ", volumes) + (volumes.size() == 1 ? " is" : " are") + " still on "
-                            + nodeOf(before) + ", and another node begins with an empty one: "
-                            + (home == null ? "restore it from a copy" : "bring that node back, or copy what is in it"),
+                            + nodeOf(before) + ", and on any other node the task starts with an empty volume; "
+                            + (home == null
+                                    ? "restore the data from a backup"
+                                    : "bring that node back, or copy the data"),
                     "")
         };
     }

@@ -4,7 +4,7 @@ import com.google.protobuf.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Conversions between the times of the wire and those of Java. */
+/** Converts between protobuf and {@code java.time} timestamps and durations. */
 final class Times {
     private Times() {}
 

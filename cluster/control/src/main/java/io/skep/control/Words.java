@@ -9,7 +9,7 @@ import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.regex.Pattern;
 
-/** How explanations write names, amounts and commands. */
+/** Formats names, quantities and shell arguments for messages. */
 final class Words {
     private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
     private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};

@@ -1,6 +1,6 @@
 /**
- * The decisions of the leader, as pure functions: no input or output, no thread, no clock and no random source of its
- * own.
+ * The leader's decision logic, as pure functions with no I/O, threads, clock or random source of their own.
+ * {@link io.skep.control.ControlLoop} composes the command handlers and control loops of the subpackages.
  */
 @NullMarked
 package io.skep.control;

@@ -51,24 +51,24 @@ class AccessCommandsTest {
         assertRefused(
                 enable(true).setCaller(ApiCaller.getDefaultInstance()),
                 Code.FAILED_PRECONDITION,
-                "you show no certificate with a name");
+                "no client certificate with a common name");
         leader.run(grant("root", Role.ADMIN).setCaller(ROOT));
         leader.run(enable(true).setCaller(ROOT));
 
         assertRefused(
                 change(UpdateAccess.newBuilder().setRevoke("root")).setCaller(ROOT),
                 Code.FAILED_PRECONDITION,
-                "this would lock you out");
+                "this change would lock you out");
         assertRefused(
                 change(UpdateAccess.newBuilder()
                                 .setRevokeCertificate(
                                         RevokedCertificate.newBuilder().setFingerprint(FINGERPRINT)))
                         .setCaller(ROOT),
                 Code.FAILED_PRECONDITION,
-                "it is the certificate that you show");
+                "you are using this certificate");
         // The socket of a manager is always open to its root.
         leader.run(change(UpdateAccess.newBuilder().setRevoke("root")));
-        assertRefused(enable(false).setCaller(ROOT), Code.PERMISSION_DENIED, "this is for administrators");
+        assertRefused(enable(false).setCaller(ROOT), Code.PERMISSION_DENIED, "it requires the admin role");
         leader.run(enable(false));
         leader.run(grant("anna", Role.VIEWER).setCaller(ROOT));
     }
@@ -92,14 +92,14 @@ class AccessCommandsTest {
         assertRefused(
                 change(UpdateAccess.newBuilder().setRevoke("anna")),
                 Code.NOT_FOUND,
-                "no rule is for anna; \"skep access ls\" shows them all");
+                "no access rule found for anna; list the rules with \"skep access ls\"");
     }
 
     @Test
     void whatMakesNoSenseIsRefusedByName() {
-        assertRefused(grant("", Role.VIEWER), Code.INVALID_ARGUMENT, "whom is it for?");
+        assertRefused(grant("", Role.VIEWER), Code.INVALID_ARGUMENT, "missing subject");
         assertRefused(grant("anna", Role.NONE), Code.INVALID_ARGUMENT, "viewer, operator or admin");
-        assertRefused(grant("anna", Role.ADMIN, "shop"), Code.INVALID_ARGUMENT, "leave the scope out");
+        assertRefused(grant("anna", Role.ADMIN, "shop"), Code.INVALID_ARGUMENT, "the admin role cannot have a scope");
         assertRefused(grant("anna", Role.VIEWER, "\n"), Code.INVALID_ARGUMENT, "no control characters");
         assertRefused(
                 change(UpdateAccess.newBuilder()
@@ -108,11 +108,11 @@ class AccessCommandsTest {
                                 .setRole(Role.OPERATOR)
                                 .addAllowed("everything"))),
                 Code.INVALID_ARGUMENT,
-                "\"everything\" cannot be allowed");
+                "invalid --allow value \"everything\"");
         assertRefused(
                 change(UpdateAccess.newBuilder()
                         .setRevokeCertificate(RevokedCertificate.newBuilder().setFingerprint("AB:CD"))),
                 Code.INVALID_ARGUMENT,
-                "64 small hexadecimal digits");
+                "64 lowercase hexadecimal digits");
     }
 }

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What an operator of the stack shop needs a grant for, and that the grant which a denial names is sufficient. */
+/**
+ * Tests which settings require a grant for an operator of the stack shop, and that the grant named in a denial is
+ * sufficient.
+ */
 class AccessGrantsTest {
     private static final ApiCaller ANNA = ApiCaller.newBuilder().setName("anna").build();
     private static final String DIGEST = "sha256:" + "ab".repeat(32);
@@ -287,7 +290,7 @@ class AccessGrantsTest {
                 "shop_x{{.Task.Slot}}/../y",
                 "shop{{.Task.Slot}}_data",
                 "{{.Node.Hostname}}")) {
-            assertThat(create(volume(source))).as(source).contains("is not one of its stack");
+            assertThat(create(volume(source))).as(source).contains("does not belong to the service's stack");
         }
     }
 
@@ -385,7 +388,7 @@ class AccessGrantsTest {
                 "sysctl:net.core.somaxconn=1",
                 "share:nas.home",
                 "capabilities:ALL")) {
-            assertThatThrownBy(() -> grant(grant)).hasMessageContaining("\"" + grant + "\" cannot be allowed");
+            assertThatThrownBy(() -> grant(grant)).hasMessageContaining("invalid --allow value \"" + grant + "\"");
         }
     }
 }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What an operator of the stack shop may not ask of the boards. */
+/** Tests host access that is denied to an operator of the stack shop. */
 class AccessLimitsTest {
     private static final ApiCaller ANNA = ApiCaller.newBuilder().setName("anna").build();
 
@@ -80,7 +80,7 @@ class AccessLimitsTest {
     @Test
     void theNameOfAStackAloneIsNoVolumeOfIt() {
         assertThat(refusalOfVolume("shop_data")).isNull();
-        assertThat(refusalOfVolume("shop")).contains("the volume shop is not one of its stack");
+        assertThat(refusalOfVolume("shop")).contains("volume shop does not belong to the service's stack");
     }
 
     private @Nullable String refusalOfLogOption(String driver, String option) {
@@ -93,7 +93,7 @@ class AccessLimitsTest {
     void theLogDriverThatABoardHasByItselfIsNotToldWhereLogsGo() {
         assertThat(refusalOfLogOption("", "max-size")).isNull();
         assertThat(refusalOfLogOption("json-file", "max-size")).isNull();
-        assertThat(refusalOfLogOption("", "syslog-address")).contains("it has the log option syslog-address");
+        assertThat(refusalOfLogOption("", "syslog-address")).contains("it sets the log option syslog-address");
     }
 
     /** Clients of earlier versions name networks beside the task, so nothing in the task tells of them. */
@@ -118,6 +118,7 @@ class AccessLimitsTest {
         Rights rights = Rights.of(Rights.access(world.state()), ANNA);
 
         assertThat(CommandRules.refusalInside(world.state(), rights, own)).isNull();
-        assertThat(CommandRules.refusalInside(world.state(), rights, between)).contains("is not one of its stack");
+        assertThat(CommandRules.refusalInside(world.state(), rights, between))
+                .contains("does not belong to one of your stacks");
     }
 }

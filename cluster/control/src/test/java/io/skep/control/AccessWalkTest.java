@@ -61,8 +61,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Whatever an operator tries, in whatever order: what is of others stays as it is, and nothing of the operator's gets
- * at it or at a board. The test knows what that means by itself, without the rules that it tests.
+ * Runs random operator commands and checks that other owners' objects never change and that the operator's services
+ * cannot reach them or a host. The checks are independent of the policy code under test.
  */
 class AccessWalkTest {
     /** It is in all that is not the operator's, and so must be in nothing that the operator sees. */

@@ -36,7 +36,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
 
-/** Whatever happens to services, tasks, nodes and networks: nothing is ever given to two owners, nothing is lost. */
+/** Checks that random changes to services, tasks, nodes and networks never allocate a resource twice or leak one. */
 class AllocatorPropertiesTest {
     private static final int STEPS = 60;
     private static final String[] SUBNETS = {"", "", "172.20.0.0/29", "172.20.0.0/16", "10.0.3.0/28"};

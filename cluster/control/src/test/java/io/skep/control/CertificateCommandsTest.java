@@ -74,7 +74,7 @@ class CertificateCommandsTest {
         assertRefused(
                 join(MANAGER_TOKEN),
                 Code.FAILED_PRECONDITION,
-                "a Docker Engine cannot be a manager of this swarm: only Skep nodes can.");
+                "a Docker Engine cannot be a manager of this swarm: only Skep nodes can;");
         Node made = run(join(MANAGER_TOKEN).setSkep(true));
         assertThat(made.getRole()).isEqualTo(NodeRole.MANAGER);
         assertThat(made.getSpec().getDesiredRole()).isEqualTo(NodeRole.MANAGER);
@@ -93,7 +93,7 @@ class CertificateCommandsTest {
     @Test
     void withoutRequestThereIsNothingToSign() {
         assertRefused(
-                join(WORKER_TOKEN).clearCsr(), Code.INVALID_ARGUMENT, "a certificate signing request must be given");
+                join(WORKER_TOKEN).clearCsr(), Code.INVALID_ARGUMENT, "a certificate signing request must be provided");
     }
 
     @Test

@@ -137,7 +137,7 @@ class ClusterCommandsTest {
     @Test
     void aClusterIsMadeOnce() {
         leader.run(init(Cluster.newBuilder()));
-        assertRefused(init(Cluster.newBuilder()), Code.ALREADY_EXISTS, "the cluster is made already");
+        assertRefused(init(Cluster.newBuilder()), Code.ALREADY_EXISTS, "the cluster is already initialized");
     }
 
     @Test
@@ -145,11 +145,11 @@ class ClusterCommandsTest {
         assertRefused(
                 init(Cluster.newBuilder().addDefaultAddressPool("10.0.0.0/28").setSubnetSize(24)),
                 Code.INVALID_ARGUMENT,
-                "invalid default address pool 10.0.0.0/28: it must be an IPv4 subnet with room for subnets of size 24");
+                "invalid default address pool 10.0.0.0/28: expected an IPv4 subnet large enough for /24 subnets");
         assertRefused(
                 init(Cluster.newBuilder().setSubnetSize(30)),
                 Code.INVALID_ARGUMENT,
-                "subnet size 30 is too small for a network: it may be up to 29");
+                "invalid subnet size 30: expected a prefix length of at most 29");
         assertThat(world.state().cluster()).isNull();
         assertThat(world.state().networks().size()).isZero();
     }
@@ -203,7 +203,7 @@ class ClusterCommandsTest {
                 "swarm spec must be named \"default\"");
         ClusterSpec.Builder forced = cluster().getSpec().toBuilder();
         forced.getCaConfigBuilder().setForceRotate(1);
-        assertRefused(update(forced), Code.INVALID_ARGUMENT, "a new root needs its certificate and its key");
+        assertRefused(update(forced), Code.INVALID_ARGUMENT, "a new root CA requires both its certificate and its key");
         ClusterSpec.Builder keyAlone = cluster().getSpec().toBuilder();
         keyAlone.getCaConfigBuilder().setSigningCaKey(ROOT);
         assertRefused(
@@ -215,9 +215,8 @@ class ClusterCommandsTest {
         assertRefused(
                 update(external),
                 Code.UNIMPLEMENTED,
-                "external certificate authorities are not supported: the managers sign the certificates of nodes"
-                        + " themselves, with a root of yours if you give it to them"
-                        + " (docker swarm ca --rotate --ca-cert FILE --ca-key FILE)");
+                "external certificate authorities are not supported: the managers sign node certificates; to use"
+                        + " your own root CA, run \"docker swarm ca --rotate --ca-cert FILE --ca-key FILE\"");
     }
 
     @Test

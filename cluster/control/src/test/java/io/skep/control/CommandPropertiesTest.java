@@ -40,8 +40,8 @@ import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whatever is asked of a leader, in whatever order: what it refuses leaves no trace, what it does a follower does as
- * well, and nothing goes backwards. {@link TestWorld#commit} compares with the follower.
+ * Runs random commands and checks that rejected ones leave no trace, that a follower reaches the same state (see
+ * {@link TestWorld#commit}), and that the state never regresses.
  */
 class CommandPropertiesTest {
     private static final int STEPS = 50;

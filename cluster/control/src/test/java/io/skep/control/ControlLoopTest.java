@@ -94,10 +94,7 @@ class ControlLoopTest {
         assertThat(outcomes)
                 .extracting(outcome ->
                         outcome.refusal() == null ? "" : outcome.refusal().text())
-                .containsExactly(
-                        "the command failed inside the manager; the log of the leader says where:"
-                                + " java.lang.IllegalStateException: broken",
-                        "");
+                .containsExactly("internal error while executing the command (see the leader's log): broken", "");
         assertThat(transaction.commit().secrets().size()).isEqualTo(1);
     }
 

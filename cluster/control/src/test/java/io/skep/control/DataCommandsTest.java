@@ -137,7 +137,7 @@ class DataCommandsTest {
         assertRefused(
                 fromVault,
                 Code.UNIMPLEMENTED,
-                "plugin \"vault\" not found: secrets from drivers are not there yet, give the secret itself");
+                "plugin \"vault\" not found: secret drivers are not supported; provide the secret data instead");
     }
 
     @Test

@@ -68,7 +68,7 @@ class ExplainerTest {
     void whatRunsNeedsNoWords() {
         create(3, spec -> {});
 
-        assertThat(why()).isEqualTo(new Explanation("service", "web-id", "web", "all 3 tasks run", List.of()));
+        assertThat(why()).isEqualTo(new Explanation("service", "web-id", "web", "3/3 tasks running", List.of()));
     }
 
     @Test
@@ -80,17 +80,18 @@ class ExplainerTest {
         });
 
         Explanation why = why();
-        assertThat(why.summary()).isEqualTo("0 of 2 tasks run");
+        assertThat(why.summary()).isEqualTo("0/2 tasks running");
         assertThat(why.findings()).hasSize(1);
         Finding finding = why.findings().getFirst();
         assertThat(finding.subjects()).containsExactly("web.1", "web.2");
-        assertThat(finding.text()).isEqualTo("pending: no node can take it");
-        assertThat(reasons(why, "oak")).isEqualTo("has too little for 9 GiB of memory: 8 GiB in all");
-        assertThat(reasons(why, "elm")).endsWith("; has label zone=cellar, not attic");
-        assertThat(reasons(why, "ash")).startsWith("is drained; ").endsWith("; has no label zone");
+        assertThat(finding.text()).isEqualTo("pending: no suitable node");
+        assertThat(reasons(why, "oak")).isEqualTo("insufficient memory: needs 9 GiB, node has 8 GiB");
+        assertThat(reasons(why, "elm")).endsWith("; label zone is cellar, not attic");
+        assertThat(reasons(why, "ash")).startsWith("node is drained; ").endsWith("; missing label zone");
         assertThat(finding.hints())
                 .as("what helps with the node that lacks least")
-                .containsExactly(new Hint("reserve less", "docker service update --reserve-memory SIZE web"));
+                .containsExactly(
+                        new Hint("lower the resource reservation", "docker service update --reserve-memory SIZE web"));
     }
 
     @Test
@@ -98,10 +99,10 @@ class ExplainerTest {
         create(1, spec -> spec.getPlacementBuilder().addConstraints("node.labels.zoen == attic"));
 
         assertThat(why().findings().getFirst().places())
-                .containsExactly(new Place(List.of("ash", "elm", "oak"), 0, List.of("has no label zoen")));
+                .containsExactly(new Place(List.of("ash", "elm", "oak"), 0, List.of("missing label zoen")));
         assertThat(why().findings().getFirst().hints())
                 .containsExactly(new Hint(
-                        "no node has a label zoen; did you mean node.labels.zone==attic?",
+                        "no node has the label zoen; did you mean node.labels.zone==attic?",
                         "docker service update --constraint-rm 'node.labels.zoen == attic' --constraint-add"
                                 + " node.labels.zone==attic web"));
     }
@@ -118,9 +119,9 @@ class ExplainerTest {
         assertThat(why().findings().getFirst().hints())
                 .extracting(Hint::text)
                 .containsExactly(
-                        "nodes have no node.label.zone; did you mean node.labels.zone==attic?",
-                        "no node meets node.hostname==oka; did you mean node.hostname==oak?",
-                        "no node has a label disk; the nearest is zone: give it to a node");
+                        "unknown constraint key node.label.zone; did you mean node.labels.zone==attic?",
+                        "no node satisfies node.hostname==oka; did you mean node.hostname==oak?",
+                        "no node has the label disk (closest match: zone); add the label to a node");
     }
 
     @Test
@@ -135,8 +136,8 @@ class ExplainerTest {
         cluster.create(service);
         cluster.work();
 
-        assertThat(why().summary()).isEqualTo("3 of 4 tasks run");
-        assertThat(reasons(why(), "oak")).matches("port 8080 is taken by web\\.[1-3]");
+        assertThat(why().summary()).isEqualTo("3/4 tasks running");
+        assertThat(reasons(why(), "oak")).matches("port 8080 is already in use by web\\.[1-3]");
     }
 
     @Test
@@ -152,18 +153,18 @@ class ExplainerTest {
                     .getDriverConfigBuilder()
                     .setName("nfs");
         });
-        assertThat(reasons(why(), "oak")).isEqualTo("lacks the volume plugin nfs; is linux/x86_64");
+        assertThat(reasons(why(), "oak")).isEqualTo("missing volume plugin nfs; unsupported platform linux/x86_64");
         assertThat(why().findings().getFirst().hints())
                 .extracting(Hint::text)
-                .contains("use an image for linux/x86_64; this one is for linux/arm64");
+                .contains("use an image for linux/x86_64; this image supports linux/arm64");
 
         cluster.update("web-id", spec -> spec.setTask(TestKit.spec("web", 1).getTask()));
         cluster.update(
                 "web-id", spec -> spec.getTaskBuilder().getPlacementBuilder().setMaxReplicas(1));
         cluster.work();
         cluster.pass(Duration.ofMinutes(1));
-        assertThat(why().summary()).isEqualTo("3 of 4 tasks run");
-        assertThat(reasons(why(), "oak")).isEqualTo("has 1 task of it, and no more are allowed per node");
+        assertThat(why().summary()).isEqualTo("3/4 tasks running");
+        assertThat(reasons(why(), "oak")).isEqualTo("max replicas per node reached (1 task)");
     }
 
     @Test
@@ -180,9 +181,9 @@ class ExplainerTest {
         Finding finding = why().findings().getFirst();
         assertThat(finding.text())
                 .startsWith("failed 2 times in 4")
-                .contains(", last on ")
+                .contains(", most recently on ")
                 .endsWith("in 19 seconds (restart delay)");
-        assertThat(finding.hints()).extracting(Hint::text).containsExactly("read what it wrote");
+        assertThat(finding.hints()).extracting(Hint::text).containsExactly("check its logs");
     }
 
     @Test
@@ -191,7 +192,7 @@ class ExplainerTest {
         create(1, spec -> spec.setRestart(RestartPolicy.newBuilder().setCondition(RestartCondition.NONE)));
 
         assertThat(why().findings().getFirst().text())
-                .endsWith(", and is not restarted: its restart condition is none");
+                .endsWith("; it will not be restarted: its restart condition is none");
     }
 
     @Test
@@ -208,13 +209,13 @@ class ExplainerTest {
         cluster.pass(Duration.ofSeconds(10));
 
         Explanation why = why();
-        assertThat(why.summary()).isEqualTo("its task runs");
+        assertThat(why.summary()).isEqualTo("1/1 tasks running");
         assertThat(why.findings()).hasSize(1);
         assertThat(why.findings().getFirst().text())
-                .startsWith("moved from " + first.getNodeId() + " to ")
-                .endsWith("it was lost: " + first.getNodeId() + " is down");
+                .startsWith("rescheduled from " + first.getNodeId() + " to ")
+                .endsWith("the previous task was lost: " + first.getNodeId() + " is down");
         assertThat(why.findings().getFirst().hints().getFirst().text())
-                .startsWith("its volume db is still on " + first.getNodeId());
+                .startsWith("its local volume db is still on " + first.getNodeId());
         assertThat(new Explainer(cluster.state(), cluster.state(), cluster.world.now())
                         .explain(first)
                         .summary())
@@ -231,7 +232,7 @@ class ExplainerTest {
         cluster.create(job);
         cluster.work();
 
-        assertThat(why().summary()).isEqualTo("the job has ended: all 2 tasks are done");
+        assertThat(why().summary()).isEqualTo("job completed: 2/2 tasks completed");
         assertThat(why().findings()).isEmpty();
     }
 
@@ -243,10 +244,10 @@ class ExplainerTest {
         cluster.create(global);
         cluster.work();
 
-        assertThat(why().summary()).isEqualTo("runs on all nodes that are to have it, 2");
-        assertThat(reasons(why(), "elm")).isEqualTo("is not node.hostname!=elm");
+        assertThat(why().summary()).isEqualTo("running on all eligible nodes (2)");
+        assertThat(reasons(why(), "elm")).isEqualTo("constraint node.hostname!=elm not satisfied");
         assertThat(whyNode("elm").findings().getFirst().places())
-                .containsExactly(new Place(List.of("web"), 0, List.of("is not node.hostname!=elm")));
+                .containsExactly(new Place(List.of("web"), 0, List.of("constraint node.hostname!=elm not satisfied")));
     }
 
     @Test

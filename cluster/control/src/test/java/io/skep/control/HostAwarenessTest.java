@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** How the leader uses what nodes report about their hosts: routes, conditions and versions. */
+/** Tests the leader's use of the routes, conditions and versions that nodes report. */
 class HostAwarenessTest {
     private static Node skep(String id, String... routes) {
         Node.Builder node = TestKit.node(id);
@@ -92,7 +92,7 @@ class HostAwarenessTest {
                         "subnet 10.9.0.0/24 of network back overlaps the host's network 10.9.0.7/32, so its containers"
                                 + " cannot reach hosts there",
                         "Docker Engine 29.1.3 cannot exchange traffic with other versions on encrypted network back,"
-                                + " because it computes other IPsec SPIs");
+                                + " because it derives IPsec SPIs differently");
     }
 
     @Test
@@ -117,7 +117,7 @@ class HostAwarenessTest {
                                 .setMessage("port 9100 is in use")
                                 .setFix("find the process\nss -ltnp")));
 
-        assertThat(why(cluster, "web").summary()).isEqualTo("its task runs; 1 node condition needs attention");
+        assertThat(why(cluster, "web").summary()).isEqualTo("1/1 tasks running; 1 node condition needs attention");
         assertThat(why(cluster, "web").findings())
                 .containsExactly(new Finding(
                         List.of("node oak"),
@@ -138,8 +138,8 @@ class HostAwarenessTest {
 
         assertThat(cluster.running("web-id")).isEmpty();
         assertThat(why(cluster, "web").findings().getFirst().places().getFirst().reasons())
-                .containsExactly("is too old: --memory-swap and --memory-swappiness need Skep with feature level 2 or"
-                        + " Docker Engine 29");
+                .containsExactly("engine version too old: --memory-swap and --memory-swappiness"
+                        + " need Skep with feature level 2 or" + " Docker Engine 29");
 
         cluster.node(
                 "old", node -> node.getDescriptionBuilder().getEngineBuilder().setEngineVersion("29.0.0"));

@@ -21,7 +21,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The leader does at once what a new one would do, and a new one keeps to what the last has begun. */
+/**
+ * Checks that a leader immediately does what a new leader would do, and that a new leader continues its predecessor's
+ * work.
+ */
 class LeaderChangeTest {
     private static final String WEB = "web-id";
 

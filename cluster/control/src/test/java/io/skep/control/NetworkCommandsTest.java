@@ -94,7 +94,7 @@ class NetworkCommandsTest {
         assertRefused(
                 create("x", spec -> spec.setDriverConfig(Driver.newBuilder().setName("weave"))),
                 Code.UNIMPLEMENTED,
-                "network driver weave is not supported for networks of a swarm: use overlay");
+                "network driver weave is not supported for swarm networks; use overlay");
         assertRefused(
                 create(
                         "x",
@@ -110,8 +110,8 @@ class NetworkCommandsTest {
         assertRefused(
                 create("x", spec -> spec.getDriverConfigBuilder().putOptions(NetworkSpace.VNI_LIST, "many")),
                 Code.INVALID_ARGUMENT,
-                "driver option com.docker.network.driver.overlay.vxlanid_list is not understood:"
-                        + " For input string: \"many\"");
+                "invalid driver option com.docker.network.driver.overlay.vxlanid_list:"
+                        + " expected VXLAN IDs from 0 to 16777215, not \"many\"");
     }
 
     @Test

@@ -122,7 +122,7 @@ class NodeCommandsTest {
         assertRefused(
                 update("s1", node.getSpec().toBuilder().setAvailability(NodeSpec.Availability.ACTIVE)),
                 Code.FAILED_PRECONDITION,
-                "node s1 cannot be made active: " + WITHOUT_ENGINE);
+                "node s1 cannot be set to active: " + WITHOUT_ENGINE);
         leader.run(update("s1", node.getSpec().toBuilder().setAvailability(NodeSpec.Availability.PAUSE)));
     }
 

@@ -38,8 +38,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every field of a spec that an operator can send has a decision in {@code operator-fields.txt}, and the rules act on
- * it: the field is set in a spec that is otherwise allowed.
+ * Checks that every spec field has a decision in {@code operator-fields.txt} and that the policy enforces it, by
+ * setting the field in an otherwise allowed spec.
  */
 class OperatorFieldsTest {
     private static final Map<String, Descriptor> SPECS = Map.of(
@@ -51,7 +51,11 @@ class OperatorFieldsTest {
     private final TestWorld world = world();
     private final Map<String, Decision> decisions = new LinkedHashMap<>();
 
-    /** @param value with which the decision is tested; empty for any */
+    /**
+     * One line of {@code operator-fields.txt}.
+     *
+     * @param value the value to test with; empty for any value
+     */
     private record Decision(boolean allowed, String value) {}
 
     private static Annotations.Builder own() {
@@ -60,8 +64,9 @@ class OperatorFieldsTest {
 
     @BeforeEach
     void prepare() throws Exception {
-        Path file = Path.of(
-                OperatorFieldsTest.class.getResource("operator-fields.txt").toURI());
+        Path file = Path.of(OperatorFieldsTest.class
+                .getResource("/io/skep/control/access/operator-fields.txt")
+                .toURI());
         for (String line : Files.readAllLines(file)) {
             if (!line.isBlank() && !line.startsWith("#")) {
                 String[] words = line.split(" +", 3);

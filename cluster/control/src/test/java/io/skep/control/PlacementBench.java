@@ -13,9 +13,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Measures the CPU time that a leader takes to decide about {@code 10,000} tasks on {@code 1,000} nodes: creation and
- * placement, status reports, an update of all, a node that fails. Run its {@code main}; figures are printed, never
- * asserted.
+ * Measures the leader's CPU time for 10,000 tasks on 1,000 nodes: creation and placement, status reports, a node
+ * failure and an update of all services. Run its {@code main}; results are printed, never asserted.
  */
 final class PlacementBench {
     private static final int NODES = 1_000;

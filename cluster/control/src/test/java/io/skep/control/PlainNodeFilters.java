@@ -16,9 +16,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The conditions that a node must meet to take a task, and the count of the nodes that do not, by reason.
+ * The reference scheduler's node filters, with a count of rejected nodes per reason.
  *
- * <p>Made once for all tasks of one version of a service, which ask for the same.
+ * <p>Created once for all tasks of one service version, which share a spec.
  */
 final class PlainNodeFilters {
     private record Plugin(String type, String name) {}

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** What the tasks of one node take from it, kept up to date task by task. */
+/** The reference scheduler's record of the resources that tasks use on one node. */
 final class PlainNodeLoad {
     static final Duration FAILURES_REMEMBERED_FOR = Duration.ofMinutes(5);
     private static final int FAILURES_REMEMBERED_MAX = 100;
@@ -30,7 +30,7 @@ final class PlainNodeLoad {
 
     private record Named(String kind, String value) {}
 
-    /** A version of a service, whose failures on a node count together. */
+    /** A service version. Failures are counted per version and node. */
     private record Revision(String serviceId, Version version) {}
 
     private @Nullable Node node;

@@ -12,11 +12,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that can take the tasks of one service, branched by the labels over which it wants them spread.
+ * The reference scheduler's tree of eligible nodes, branched by the labels of the spread preferences.
  *
- * <p>Each task goes, level by level, to the branch with the fewest tasks of the service that has a node left, and there
- * to the best node. Tasks on nodes that can take no more count for their branch too. Nodes without the label are a
- * branch of their own.
+ * <p>At each level a task goes to the branch that has the fewest tasks of the service and still has an eligible node,
+ * and there to the best node. Tasks on full nodes still count toward their branch. Nodes without the label form their
+ * own branch.
  */
 final class PlainPlacementTree {
     private static final class Branch {

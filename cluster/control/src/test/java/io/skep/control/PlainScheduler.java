@@ -23,17 +23,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The scheduler in its plain form, which looks at every node for every group of tasks: what {@link Scheduler} decides
- * faster, and is compared with.
+ * The reference implementation that {@link Scheduler} is compared with. It evaluates every node for every group of
+ * tasks.
  *
- * <p>What tasks take from each node is kept in {@link PlainNodeLoad}s, one task event at a time. The waiting tasks of
- * one version of a service form a group, which is placed together. A group is tried as soon as it gets a task; what
- * could not be placed says why in its status, and is tried again {@value #RETRY_DELAY_MILLIS} ms after a node changed
- * or a task let something go, so that many such changes cost one try. Tasks that belong to a node from the start
- * (global services, attachments) only need its consent.
+ * <p>{@link PlainNodeLoad}s track resource use, one task event at a time. The pending tasks of one service version form
+ * a group and are placed together. A group is tried as soon as it gains a task. Tasks that cannot be placed report the
+ * reason in their status and are retried {@value #RETRY_DELAY_MILLIS} ms after a node changes or a task releases
+ * resources, so that a burst of changes costs one attempt. Preassigned tasks (global services, network attachments) are
+ * only checked against their node.
  *
- * <p>At most {@value #WRITES_PER_STEP_MAX} tasks are placed, or told why not, in one step, which bounds the size of a
- * transaction; the rest follows in the next step, at once.
+ * <p>One step places or annotates at most {@value #WRITES_PER_STEP_MAX} tasks, which bounds the transaction size; the
+ * next step follows immediately.
  */
 final class PlainScheduler implements Loop {
     static final int RETRY_DELAY_MILLIS = 50;
@@ -43,7 +43,7 @@ final class PlainScheduler implements Loop {
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(RETRY_DELAY_MILLIS);
 
-    /** Tasks that ask for the same: those of one version of a service, or one task without service. */
+    /** Identifies tasks with the same spec: those of one service version, or one task without a service. */
     private record Group(String serviceId, Version version, String taskId) {
         static Group of(Task task) {
             String service = task.getServiceId();
@@ -261,7 +261,7 @@ final class PlainScheduler implements Loop {
         if (task != null
                 && task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE
                 && task.getDesiredState() == TaskState.SHUTDOWN) {
-            put(transaction, now, task.toBuilder(), TaskState.SHUTDOWN, "shut down before it had a node");
+            put(transaction, now, task.toBuilder(), TaskState.SHUTDOWN, "shut down before it was assigned to a node");
         }
     }
 

@@ -50,11 +50,11 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
 /**
- * Measures how many tasks the scheduler places in a second of CPU time: {@code bin/benchmark placement}.
+ * Measures task placements per second of CPU time: {@code bin/benchmark placement}.
  *
- * <p>Each round begins with a scheduler that is new, so what it has to learn about the nodes is part of the time, and
- * with tasks that wait; it ends when all are placed, or after two seconds. Writing the placements into the state is
- * part of it, as in production. What is written is not logged.
+ * <p>Each round starts with pending tasks and a new scheduler, so the time includes filling its caches. It ends when
+ * all tasks are placed, or after two seconds. The time includes writing placements to the state, as in production, but
+ * not to the Raft log.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)
@@ -76,7 +76,7 @@ public class SchedulerBenchmark {
     private static final OperatingSystemMXBean MACHINE =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
-    /** What is placed, and where. */
+    /** The services and nodes of a run. */
     public enum Work {
         ONE_SERVICE("1 service of 10,000 tasks", 1),
         MANY_SERVICES("1,000 services of 10 tasks", 1_000),
@@ -100,7 +100,7 @@ public class SchedulerBenchmark {
         }
     }
 
-    /** What places. */
+    /** The scheduler implementation to measure. */
     public enum Algorithm {
         SCHEDULER {
             @Override
@@ -130,7 +130,7 @@ public class SchedulerBenchmark {
     private ClusterState begin = ClusterState.empty();
     private Loop scheduler = new PlainScheduler(begin, TestKit.START);
 
-    /** What a round adds up, besides the time that JMH takes. */
+    /** Per-round counters in addition to JMH's timing. */
     @State(Scope.Thread)
     @AuxCounters(AuxCounters.Type.OPERATIONS)
     public static class Counters {

@@ -34,8 +34,8 @@ import net.jqwik.api.constraints.IntRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The scheduler decides what the plain algorithm decides: both are shown the same clusters, which change at random, and
- * must give each task the same node, and the others the same reason.
+ * Compares the scheduler with the reference algorithm on randomly changing clusters: both must assign each task to the
+ * same node, or report the same reason.
  */
 class SchedulerPropertiesTest {
     private static final int ACTS_MAX = 50;
@@ -72,7 +72,7 @@ class SchedulerPropertiesTest {
         }
     }
 
-    /** Two schedulers, each with a state of its own, that see the same changes. */
+    /** Two schedulers with separate states that receive the same changes. */
     private static final class World {
         private final Random random;
         private final IdSource ids;

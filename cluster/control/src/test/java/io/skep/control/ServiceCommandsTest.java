@@ -412,7 +412,7 @@ class ServiceCommandsTest {
                                 .setRollback(UpdateServiceRequest.Rollback.PREVIOUS)),
                 Code.FAILED_PRECONDITION,
                 "service " + first.getId() + " cannot be rolled back: network old-id of its previous spec"
-                        + " does not exist any more; update the service instead");
+                        + " no longer exists; update the service instead");
         assertThat(stored(first.getId())).isEqualTo(second);
     }
 

@@ -25,8 +25,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster in memory: the loops that decide about tasks, nodes whose agents do what they are told, and a clock that
- * tests move. Users' wishes are written straight into the state, or are commands where it matters what is refused.
+ * An in-memory cluster with the task control loops, obedient fake agents and a manual clock. Specs are written directly
+ * to the state, or sent as commands where validation matters.
  */
 final class TestCluster {
     private static final int STEPS_MAX = 20_000;

@@ -34,7 +34,7 @@ import java.math.BigInteger;
 import java.time.Instant;
 import java.util.Random;
 
-/** Objects as tests of the control room need them: complete enough to be true, and no more. */
+/** Builds minimal valid cluster objects for tests. */
 final class TestKit {
     static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     static final String WORKER_TOKEN = token('w');

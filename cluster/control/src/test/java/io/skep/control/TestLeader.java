@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A leader of commands, allocator, reaper and liveness; what orchestrators and scheduler do, tests do themselves. */
+/** A leader with commands, allocator, reaper and liveness tracking. Tests play the orchestrators and the scheduler. */
 final class TestLeader {
     private final TestWorld world;
     private final ControlLoop loop;

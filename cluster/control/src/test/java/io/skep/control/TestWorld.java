@@ -15,10 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/**
- * A leader's state under a clock that tests move, beside a follower that applies the leader's log: after each commit
- * both must hold the same.
- */
+/** A leader's state with a manual clock, and a follower that applies its log. Both must be equal after each commit. */
 final class TestWorld {
     private final Store follower = new Store();
     private ClusterState head = ClusterState.empty();

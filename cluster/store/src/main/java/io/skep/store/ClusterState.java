@@ -18,11 +18,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole state of a cluster at one version, immutable.
+ * An immutable snapshot of the whole cluster state at one version.
  *
- * <p>The version counts the transactions since the cluster began, so every manager that applied the same log has the
- * same state under the same number. Objects carry the version of the transaction that last wrote them, and an update by
- * a user must name it.
+ * <p>The version counts the transactions since the cluster was created, so all managers that have applied the same log
+ * have the same state and version. Each object carries the version of the transaction that last wrote it, and a user's
+ * update must specify that version.
  */
 public final class ClusterState {
     private static final ClusterState EMPTY = new ClusterState(
@@ -190,11 +190,12 @@ public final class ClusterState {
                     case OBJECT_KIND_SECRET -> secrets;
                     case OBJECT_KIND_CONFIG -> configs;
                     case OBJECT_KIND_REGISTRY_IMAGE -> registryImages;
-                    case OBJECT_KIND_UNKNOWN, UNRECOGNIZED -> throw new IllegalArgumentException("no table of " + kind);
+                    case OBJECT_KIND_UNKNOWN, UNRECOGNIZED ->
+                        throw new IllegalArgumentException("no table for kind " + kind);
                 };
     }
 
-    /** Says what is left of each object for somebody who may not see all. */
+    /** Filters or redacts objects for a caller with restricted access. */
     public interface View {
         /** Returns the object, a poorer one with the same id, or null when it is not there for the viewer. */
         <T extends Message> @Nullable T shown(Kind<T> kind, T object);

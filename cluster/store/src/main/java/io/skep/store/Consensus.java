@@ -6,12 +6,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port through which managers agree on one log.
+ * The interface through which managers replicate one log.
  *
- * <p>Guarantees: an entry whose future completed is on stable storage of a majority and applied here; entries proposed
- * under one term are applied in the order of their proposal, without one missing before another; a state machine sees
- * the same entries in the same order on every manager. Methods never block; futures complete on a thread of the
- * implementation, which must not be held up.
+ * <p>Guarantees: an entry whose future has completed is on stable storage on a majority and applied locally; entries
+ * proposed in one term are applied in order, without gaps; the state machine sees the same entries in the same order on
+ * every manager. Methods never block. Futures complete on a thread of the implementation, which must not be blocked.
  */
 public interface Consensus extends AutoCloseable {
     /** Returns the node id of this manager. */
@@ -70,7 +69,7 @@ public interface Consensus extends AutoCloseable {
     void close();
 
     /**
-     * Who leads.
+     * The current leader, as this manager knows it.
      *
      * @param term the newest term that this manager knows
      * @param leaderId node id of the leader of that term, or null while there is none
@@ -78,24 +77,24 @@ public interface Consensus extends AutoCloseable {
      */
     record Leadership(long term, @Nullable String leaderId, boolean ready) {}
 
-    /** Hears of changes of leadership. */
+    /** Receives leadership changes. */
     @FunctionalInterface
     interface LeadershipListener {
         void leadershipChanged(Leadership leadership);
     }
 
     /**
-     * One manager of the quorum.
+     * A member of the Raft cluster.
      *
-     * @param nodeId its node id, which its certificate proves
+     * @param nodeId its node ID, authenticated by its certificate
      * @param address host:port of its manager API
-     * @param voter false while it still receives the log
-     * @param leader whether it leads
-     * @param reachable whether the leader hears from it
+     * @param voter false while it is still catching up on the log
+     * @param leader whether it is the leader
+     * @param reachable whether the leader can reach it
      */
     record Member(String nodeId, String address, boolean voter, boolean leader, boolean reachable) {}
 
-    /** This manager does not lead: the entry was not appended. */
+    /** This manager is not the leader; the entry was not appended. */
     final class NotLeaderException extends RuntimeException {
         public NotLeaderException(String message) {
             super(message);
@@ -109,7 +108,7 @@ public interface Consensus extends AutoCloseable {
         }
     }
 
-    /** The request cannot be done as things stand; nothing was changed. */
+    /** The request is not possible in the current state; nothing was changed. */
     final class RefusedException extends RuntimeException {
         public RefusedException(String message) {
             super(message);

@@ -4,7 +4,7 @@ import com.google.protobuf.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One object that was made (no before), changed, or removed (no after).
+ * The creation (no before), update or removal (no after) of one object.
  *
  * @param kind the kind of the object
  * @param before the object as it was
@@ -14,7 +14,7 @@ public record Event<T extends Message>(
         Kind<T> kind, @Nullable T before, @Nullable T after) {
     public Event {
         if (before == null && after == null) {
-            throw new IllegalArgumentException("an event needs an object");
+            throw new IllegalArgumentException("an event requires a before or an after object");
         }
     }
 
@@ -22,7 +22,7 @@ public record Event<T extends Message>(
     public T object() {
         T object = after != null ? after : before;
         if (object == null) {
-            throw new IllegalStateException("an event without object");
+            throw new IllegalStateException("event has no object");
         }
         return object;
     }

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
  * The feature levels of Skep's releases. A level stands for the commands, object kinds and fields that a node
  * understands; docs/upgrade.md lists them.
  *
- * <p>The cluster records the highest level that it has used. From {@link #REPORTED} on, raising it also writes a change
- * of its own to the log and raises the snapshot format, because releases before that level ignore the record but stop
- * at what they cannot read.
+ * <p>The cluster records the highest level that it has used. From {@link #REPORTED} on, raising it also writes a
+ * dedicated log change and raises the snapshot format, because earlier releases ignore the recorded level but stop at
+ * data that they cannot read.
  */
 public final class FeatureLevel {
     public static final int FIRST = 1;

@@ -10,18 +10,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map from strings, of which each change makes another that shares almost all of its parts.
+ * A persistent map with string keys: each update returns a new map that shares most of its structure.
  *
- * <p>It is a compressed hash array mapped prefix tree (CHAMP, Steindorfer and Vinju 2015). Each level of the tree looks
- * at five bits of the hash of a key. A node has up to 32 places; a place is empty, holds one key with its value, or a
- * node of the next level. Two bit maps say which, and all that is there lies in one array without gaps: keys and values
- * from the front, nodes from the back. A million entries are four to five levels deep, cost about 30 bytes each beside
- * key and value, and a change copies one node of each level.
+ * <p>It is a compressed hash-array mapped prefix tree (CHAMP, Steindorfer and Vinju 2015). Each level consumes five
+ * bits of the key's hash. A node has up to 32 positions, each empty or holding an entry or a child node. Two bitmaps
+ * record which, and the contents are packed into one array: entries from the front, children from the back. A million
+ * entries are four to five levels deep and cost about 30 bytes each besides key and value; an update copies one node
+ * per level.
  *
- * <p>Invariants: a node below the root holds at least two entries, itself or below it, so the shape follows from the
- * entries alone. Keys whose hashes are equal in all bits share a node below the last level, which is a plain list.
+ * <p>Invariants: every node below the root holds at least two entries, directly or in its children, so the shape
+ * depends only on the entries. Keys with identical hashes share a collision node below the last level, which is a plain
+ * list.
  *
- * @param <V> what the keys lead to; never null
+ * @param <V> the value type; values are never null
  */
 final class HashTrie<V> {
     private static final int BITS = 5;
@@ -32,7 +33,7 @@ final class HashTrie<V> {
 
     private static final HashTrie<Object> EMPTY = new HashTrie<>(new Node(0, 0, new Object[0]), 0);
 
-    /** One level. */
+    /** A trie node. */
     private static final class Node {
         /** The places that hold an entry; not used in lists. */
         final int entries;

@@ -17,7 +17,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * A kind of object that the state holds, and how to read what all objects have in common.
+ * A kind of object in the store, with accessors for the fields that all kinds share.
  *
  * @param <T> the message type of its objects
  */
@@ -125,7 +125,7 @@ public final class Kind<T extends Message> {
                 return kind;
             }
         }
-        throw new IllegalArgumentException("no such kind of object: " + wire);
+        throw new IllegalArgumentException("unknown object kind: " + wire);
     }
 
     public String id(T object) {

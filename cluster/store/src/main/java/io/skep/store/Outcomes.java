@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the last requests were answered, so that a repeated one has its effect once; immutable. */
+/** An immutable record of recent command results by request ID, so that a retried command takes effect only once. */
 final class Outcomes {
     static final int REMEMBERED_MAX = 4096;
 

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Consensus by this project's Raft engine, whose threads and bounds {@link RaftNode} states. */
+/** Implements {@link Consensus} with Skep's Raft library. {@link RaftNode} documents its threads and bounds. */
 public final class RaftConsensus implements Consensus {
     private final RaftNode node;
 

@@ -19,8 +19,8 @@ import java.util.Iterator;
 import java.util.Map;
 
 /**
- * Writes and reads a whole state: a header, then one delimited message for each object, remembered request, and batch
- * of tasks.
+ * Encodes and decodes snapshots: a header, then one length-delimited message per object, cached command result and
+ * batch of tasks.
  */
 final class SnapshotCodec {
     private static final int FORMAT = 1;
@@ -85,14 +85,15 @@ final class SnapshotCodec {
             throw new IOException(FeatureLevel.tooNew(header.getFormat()));
         }
         if (header.getFormat() != FORMAT && header.getFormat() < FeatureLevel.REPORTED) {
-            throw new IOException("the snapshot has format " + header.getFormat() + ", this version reads " + FORMAT);
+            throw new IOException("unsupported snapshot format " + header.getFormat() + ": expected " + FORMAT);
         }
         ClusterState state = ClusterState.empty();
         Map<Meta, Meta> metas = new HashMap<>();
         for (long i = 0; i < header.getObjects(); i++) {
             SnapshotObject object = SnapshotObject.parseDelimitedFrom(in);
             if (object == null) {
-                throw new EOFException("the snapshot ends after " + i + " of " + header.getObjects() + " objects");
+                throw new EOFException(
+                        "the snapshot is truncated after " + i + " of " + header.getObjects() + " objects");
             }
             state = add(state, object, metas);
         }
@@ -110,13 +111,14 @@ final class SnapshotCodec {
             case SECRET -> with(state, Kind.SECRET, change.getSecret(), object);
             case CONFIG -> with(state, Kind.CONFIG, change.getConfig(), object);
             case REGISTRY_IMAGE -> with(state, Kind.REGISTRY_IMAGE, change.getRegistryImage(), object);
-            case REMOVAL, FEATURE_LEVEL -> throw new IOException("the snapshot holds a change in place of an object");
+            case REMOVAL, FEATURE_LEVEL ->
+                throw new IOException("the snapshot contains a log change instead of an object");
             case KIND_NOT_SET -> {
                 if (object.hasTasks()) {
                     yield addTasks(state, object.getTasks(), metas);
                 }
                 if (!object.hasOutcome()) {
-                    throw new IOException("the snapshot holds an object that this version does not know");
+                    throw new IOException("the snapshot contains an object that this Skep version does not support");
                 }
                 yield state.withOutcome(
                         object.getOutcome().getRequestId(), object.getOutcome().getResult());

@@ -6,8 +6,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * What consensus keeps equal on all managers. All methods are called by one thread of the consensus, in the order of
- * the log, except that {@link Snapshot#writeTo} may run beside later calls.
+ * The replicated state machine. One consensus thread calls all methods, in log order, except that
+ * {@link Snapshot#writeTo} may run concurrently with later calls.
  */
 public interface StateMachine {
     /** Applies one committed entry. The same entries in the same order give the same state everywhere. */
@@ -19,7 +19,7 @@ public interface StateMachine {
     /** Replaces the state by one that {@link Snapshot#writeTo} wrote. */
     void restore(InputStream in) throws IOException;
 
-    /** A state that does not change any more. */
+    /** An immutable copy of the state. */
     interface Snapshot {
         void writeTo(OutputStream out) throws IOException;
     }

@@ -14,16 +14,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * The committed state of the cluster on this manager, and those who watch it.
+ * Holds this manager's committed cluster state and notifies watchers of changes.
  *
- * <p>Written by the one thread of the consensus; read by anyone without locks through {@link #state()}. Watchers are
- * called on the consensus thread after the state is visible, in the order of the log, and must hand work on at once.
+ * <p>The consensus thread is the only writer; any thread can read {@link #state()} without locking. Watchers are called
+ * on the consensus thread, in log order, after the state is visible, and must not block.
  */
 public final class Store implements StateMachine {
     /** Results that wait for their entry at most; a leader has far fewer proposals on their way. */
     private static final int DECIDED_MAX = 64;
 
-    /** An entry with what it leads to when it is applied to the state before. */
+    /** A proposed entry and the commit that applying it produces. */
     private record Decided(ByteString entry, Commit commit) {}
 
     private final Queue<Decided> decided = new ConcurrentLinkedQueue<>();
@@ -71,12 +71,13 @@ public final class Store implements StateMachine {
         try {
             logged = LogEntry.parseFrom(entry);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("entry " + index + " of the log is not an entry of this version", e);
+            throw new IllegalStateException(
+                    "failed to decode raft log entry " + index + ": not a format that this Skep version supports", e);
         }
         ClusterState before = state;
         if (logged.getBaseVersion() != before.version()) {
-            throw new IllegalStateException("entry " + index + " of the log was decided on version "
-                    + logged.getBaseVersion() + ", but the state is at " + before.version());
+            throw new IllegalStateException("raft log entry " + index + " is based on state version "
+                    + logged.getBaseVersion() + ", but the state is at version " + before.version());
         }
         ClusterState after = before;
         List<Event<?>> events = new ArrayList<>();

@@ -9,7 +9,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All objects of one kind, immutable: changing it makes another that shares its parts.
+ * An immutable table of all objects of one kind. Updates return a new table that shares structure with it.
  *
  * @param <T> the message type of its objects
  */
@@ -37,7 +37,8 @@ public final class Table<T extends Message> {
 
     Table<T> seenBy(ClusterState.View viewer) {
         if (view != null) {
-            throw new IllegalStateException("a view of a view would show what the first one hides");
+            throw new IllegalStateException(
+                    "views cannot be nested: the second would expose objects that the first hides");
         }
         return new Table<>(kind, byId, idByName, viewer);
     }

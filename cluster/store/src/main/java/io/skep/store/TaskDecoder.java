@@ -14,8 +14,8 @@ import io.skep.wire.TaskStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link TaskEncoder} wrote. What tasks have in common, such as the spec of their service, is one object in
- * memory.
+ * Decodes tasks written by {@link TaskEncoder}. Values that tasks have in common, such as their service's spec, are
+ * shared in memory.
  */
 final class TaskDecoder {
     private final ClusterState state;
@@ -106,7 +106,7 @@ final class TaskDecoder {
                 task.setJobIteration(service.getJobStatus().getJobIteration());
             case Task.LOG_DRIVER_FIELD_NUMBER ->
                 task.setLogDriver(service.getSpec().getTask().getLogDriver());
-            default -> throw new IllegalStateException("a task inherits field " + number + ", which is unknown");
+            default -> throw new IllegalStateException("a task inherits unknown field " + number);
         }
     }
 
@@ -191,7 +191,7 @@ final class TaskDecoder {
         Network network = state.networks().get(string(change.getNetworkId()));
         if (network == null) {
             throw new IllegalStateException(
-                    "a task is in network " + string(change.getNetworkId()) + ", which does not exist");
+                    "a task is attached to network " + string(change.getNetworkId()) + ", which does not exist");
         }
         return change.getRest().toBuilder().setNetwork(network).build();
     }

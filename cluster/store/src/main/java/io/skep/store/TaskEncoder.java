@@ -16,8 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes tasks to the log and to snapshots without what the reader, {@link TaskDecoder}, knows already: a new task
- * leaves out what equals its service, a changed one all that stayed, and strings that many tasks have are written once.
+ * Delta-encodes tasks for the log and for snapshots, to be read by {@link TaskDecoder}. A new task omits fields that
+ * equal its service's, an updated task omits unchanged fields, and repeated strings are written once.
  */
 final class TaskEncoder {
     private static final long NANOS_PER_SECOND = 1_000_000_000;

@@ -21,13 +21,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes to a state that become visible to others together.
+ * A set of changes to the state that become visible atomically.
  *
- * <p>The leader makes one to decide, followers make the same one again from the log: both stamp version and times here,
- * so these are never sent. It reads its own writes through {@link #state()}. Not safe for use by several threads.
+ * <p>The leader builds one, and followers replay it from the log. Both stamp versions and times here, so these are
+ * never sent. It reads its own writes through {@link #state()}. Not thread-safe.
  *
- * <p>Loops that decide one after the other write an object several times; the log holds only what came of it, once per
- * object, against the state before. Tasks come last, as they leave out what equals their service as it then is.
+ * <p>Control loops may write an object several times; the log contains only its net change against the base state.
+ * Tasks come last, because they omit fields that equal those of their updated service.
  */
 public final class Transaction {
     private final Timestamp at;
@@ -109,7 +109,7 @@ public final class Transaction {
     public <T extends Message> T put(Kind<T> kind, T object) {
         String id = kind.id(object);
         if (id.isEmpty()) {
-            throw new IllegalArgumentException("a " + kind + " needs an id");
+            throw new IllegalArgumentException("a " + kind + " requires an ID");
         }
         return apply(kind, state.table(kind).get(id), object);
     }
@@ -266,14 +266,16 @@ public final class Transaction {
                     }
                 }
                 case KIND_NOT_SET ->
-                    throw new IllegalStateException("the log holds a change that this version does not know");
+                    throw new IllegalStateException(
+                            "the raft log contains a change that this Skep version does not support");
             }
         }
         TaskDecoder decoder = new TaskDecoder(state, at, logged.getTasks());
         for (TaskChange change : logged.getTasks().getTasksList()) {
             Task before = state.tasks().get(change.getId());
             if (before == null && !change.getMade()) {
-                throw new IllegalStateException("the log changes task " + change.getId() + ", which does not exist");
+                throw new IllegalStateException(
+                        "the raft log updates task " + change.getId() + ", which does not exist");
             }
             write(
                     Kind.TASK,
@@ -309,10 +311,10 @@ public final class Transaction {
     private record ObjectKey(Kind<?> kind, String id) {}
 
     /**
-     * What came of each object in the end.
+     * The net change of each object.
      *
-     * @param others all that is removed, and all that is written but tasks
-     * @param tasks the tasks that are written
+     * @param others all removals, and all writes except tasks
+     * @param tasks the task writes
      */
     private record Outcome(List<Event<?>> others, List<Event<Task>> tasks) {}
 
@@ -325,7 +327,7 @@ public final class Transaction {
         }
     }
 
-    /** A point within a transaction. */
+    /** A point that a transaction can roll back to. */
     public static final class Savepoint {
         private final ClusterState state;
         private final int events;

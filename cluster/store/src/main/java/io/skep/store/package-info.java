@@ -1,6 +1,5 @@
 /**
- * The state of the cluster: tables, indexes, transactions, snapshots and watches, and the port through which managers
- * agree on it.
+ * The cluster state: tables, indexes, transactions, snapshots, watches, and the consensus interface that replicates it.
  */
 @NullMarked
 package io.skep.store;

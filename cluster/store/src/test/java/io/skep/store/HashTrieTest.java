@@ -15,7 +15,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** The map does what a {@link HashMap} does, and what it was before a change it stays. */
+/** Checks that the map behaves like a {@link HashMap} and that updates leave earlier versions unchanged. */
 final class HashTrieTest {
     /** Each version beside a model of it, looked at again when many later ones were made. */
     @Property(tries = 300, seed = "1")

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store that is kept by a log of one manager. */
+/** Tests a store backed by a single-manager Raft log. */
 @Timeout(30)
 final class RaftConsensusTest {
     @TempDir
@@ -62,7 +62,8 @@ final class RaftConsensusTest {
             assertThatThrownBy(() -> broken.get(10, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(Consensus.OutcomeUnknownException.class);
             assertThatThrownBy(() -> consensus.stopped().get(10, TimeUnit.SECONDS))
-                    .hasRootCauseMessage("entry 3 of the log was decided on version 99, but the state is at 0");
+                    .hasRootCauseMessage(
+                            "raft log entry 3 is based on state version 99, but the state is at version 0");
         }
     }
 

@@ -47,7 +47,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** What a leader decided, its followers and its later selves have. */
+/** Checks that followers, and a restarted leader, reproduce the leader's state. */
 final class ReplayTest {
     private static final int NAMES = 6;
 

@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * News that is passed on a few times and then forgotten: enough for everybody to hear it from somebody. Newer news
- * about a subject replaces older. Those that were sent least often go first, and of these the longest, so that
- * datagrams fill well.
+ * A queue of messages that are each retransmitted a few times, enough to reach every node, and then dropped. A newer
+ * message on a subject replaces the older one. The least transmitted messages go first and, among those, the longest,
+ * to fill datagrams well.
  *
- * <p>Holds {@link #NEWS_MAX}; beyond, what was passed on most often is forgotten early. Regular exchanges make up for
- * it.
+ * <p>It holds at most {@link #NEWS_MAX} messages; beyond that, the most transmitted are dropped early. Periodic full
+ * syncs repair the loss.
  */
 final class Broadcasts {
     static final int NEWS_MAX = 8192;

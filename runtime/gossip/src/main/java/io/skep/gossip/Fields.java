@@ -10,9 +10,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of one message: a map of names to numbers, truth values and bytes, in the part of MessagePack that
- * memberlist uses. Text and bytes are one kind there. Fields are written in the order in which they are given, which is
- * to be that of their names; they are read in any order, and fields of other kinds are skipped.
+ * The fields of one message: a map from names to integers, booleans and bytes, in the MessagePack subset that
+ * memberlist uses, where strings and bytes are one type. Fields are written in call order, which must be sorted by
+ * name. They are read in any order, and fields of other types are skipped.
  */
 final class Fields {
     /** More than any message has. */
@@ -32,12 +32,12 @@ final class Fields {
             int count = mapSize(in.get() & 0xff, in);
             if (count < 0 || count > FIELDS_MAX) {
                 throw new MalformedMessageException(
-                        "a message starts with no map of at most " + FIELDS_MAX + " fields");
+                        "message does not start with a map of at most " + FIELDS_MAX + " fields");
             }
             Map<String, Object> values = HashMap.newHashMap(count);
             for (int i = 0; i < count; i++) {
                 if (!(value(in, 1) instanceof ByteString name)) {
-                    throw new MalformedMessageException("a field's name is no text");
+                    throw new MalformedMessageException("field name is not a string");
                 }
                 Object value = value(in, 1);
                 if (value != null) {
@@ -46,7 +46,7 @@ final class Fields {
             }
             return new Fields(values);
         } catch (BufferUnderflowException e) {
-            throw new MalformedMessageException("a message ends too early", e);
+            throw new MalformedMessageException("message is truncated", e);
         }
     }
 
@@ -123,7 +123,7 @@ final class Fields {
             };
         }
         if (items < 0 || depth == DEPTH_MAX) {
-            throw new MalformedMessageException("a field of an unknown kind, or nested too deep");
+            throw new MalformedMessageException("field has an unknown type or is nested too deeply");
         }
         for (long i = 0; i < items; i++) {
             value(in, depth + 1);
@@ -139,7 +139,7 @@ final class Fields {
         };
     }
 
-    /** Writes the fields of a message one after the other. */
+    /** Writes the fields of a message in order. */
     static final class Writer {
         private final ByteArrayOutputStream out;
 

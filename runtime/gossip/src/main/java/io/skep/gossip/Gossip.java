@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What nodes tell each other about overlay networks: who is there, and the entries that each node puts into the tables
- * of a network, as Docker Engines speak it.
+ * The gossip control plane of overlay networks, compatible with Docker Engine: cluster membership, and the entries that
+ * each node publishes in a network's tables.
  *
- * <p>All methods may be called by any thread, return at once, and are remembered: keys, seeds, networks and entries may
- * be given in any order and before anybody was reached. Nothing is sent before there are keys.
+ * <p>Thread-safe and non-blocking. Keys, seeds, networks and entries may be set in any order, even before a peer is
+ * reachable. Nothing is sent until keys are set.
  */
 public interface Gossip extends AutoCloseable {
     /** Where an address is: values are {@link io.skep.gossip.wire.PeerRecord}, keys the ids of endpoints. */
@@ -20,17 +20,17 @@ public interface Gossip extends AutoCloseable {
     String ENDPOINTS = "endpoint_table";
 
     /**
-     * An entry of another node.
+     * A table entry owned by another node.
      *
-     * @param owner name of the {@link Member} that put it
+     * @param owner the name of the {@link Member} that published it
      */
     record Entry(String networkId, String table, String key, ByteString value, String owner) {}
 
     /**
-     * A node that is there now, this one too.
+     * A live member of the gossip cluster, including this node.
      *
-     * @param name changes when the node starts anew
-     * @param meta what the node says of itself: {@link #META}, or nothing if it is a Docker Engine
+     * @param name may change when the node restarts
+     * @param meta the node's metadata: {@link #META}, or empty for a Docker Engine
      */
     record Member(String name, InetAddress address, String meta) {
         /** Whether the node runs Skep. */
@@ -44,11 +44,11 @@ public interface Gossip extends AutoCloseable {
         }
     }
 
-    /** What Skep's nodes say of themselves. */
+    /** The memberlist metadata of Skep nodes. */
     String META = "skep/2";
 
     /**
-     * A key of the cluster, as managers hand it out.
+     * A gossip encryption key, as distributed by the managers.
      *
      * @param secret 16, 24 or 32 bytes
      * @param lamportTime orders the keys: the middle one encrypts, all of them decrypt
@@ -60,7 +60,7 @@ public interface Gossip extends AutoCloseable {
         }
     }
 
-    /** Told one thing after the other, on one thread; must return soon. */
+    /** Receives events in order on one thread. Must not block. */
     interface Listener {
         /** An entry is new or has another value or owner. */
         void put(Entry entry);
@@ -69,51 +69,48 @@ public interface Gossip extends AutoCloseable {
         void removed(Entry entry);
 
         /**
-         * An entry is gone because its owner is, without a farewell: what it says of containers may still be so. A node
-         * that starts anew puts it again soon.
+         * An entry was removed because its owner failed without leaving, so its containers may still be running. A
+         * restarted node soon publishes it again.
          */
         default void orphaned(Entry entry) {
             removed(entry);
         }
 
-        /** Another node has taken note of an own entry that is disabled, and acts by it. */
+        /** Another node has acknowledged and applied one of this node's disabled entries. */
         default void noted(String networkId, String key, String member) {}
 
-        /** Who is there now, by name. */
+        /** Reports the live members by name. */
         void members(Map<String, Member> byName);
     }
 
     /** The keys of the cluster. Give all of them at each change; a rotation follows from their times. */
     void keys(List<Key> keys);
 
-    /** Addresses of managers: asked until one answers, and again when this node finds itself alone. */
+    /** Sets the manager addresses to join through. They are tried until one responds, and again when isolated. */
     void seeds(List<InetAddress> managers);
 
-    /** Takes part in a network: its entries are told to the listener, and own ones reach others. */
+    /** Joins a network: the listener receives its entries, and local entries are published. */
     void join(String networkId);
 
-    /** Takes no part any more: own entries of the network are removed everywhere, those of others here. */
+    /** Leaves a network: this node's entries are removed everywhere, and remote entries locally. */
     void leave(String networkId);
 
     /** Puts an own entry, or changes it. */
     void put(String networkId, String table, String key, ByteString value);
 
-    /**
-     * Tells the owner of an entry that is disabled that this node acts by it. Only nodes of Skep understand that, and
-     * it may be lost.
-     */
+    /** Acknowledges a disabled entry to its owner. Only Skep nodes understand the message, and it may be lost. */
     void note(Entry entry);
 
     /** Removes an own entry. */
     void remove(String networkId, String table, String key);
 
     /**
-     * Says farewell, so that others forget this node and its entries at once, and closes. Takes a second at most. The
-     * listener hears nothing more.
+     * Leaves the cluster gracefully, so that peers remove this node and its entries at once, and closes. Takes at most
+     * a second. The listener receives no further events.
      */
     void depart();
 
-    /** Ends without a word: others keep this node's entries for the seconds in which it may come back. */
+    /** Stops without leaving: peers keep this node's entries for a few seconds, in case it restarts. */
     @Override
     void close();
 }

@@ -8,10 +8,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The decisions of one node in what nodes tell each other, as a deterministic machine: messages and the time go in,
- * messages and what the listener hears come out. It has no thread, no clock, no random source and no sockets of its
- * own, so that a simulation can run hundreds of nodes from a seed. {@link Membership} knows who is there,
- * {@link Tables} what they say of networks; here is how a node finds the first others.
+ * One node's gossip protocol as a deterministic state machine: messages and time go in, messages and listener events
+ * come out. It has no threads, clock, random source or sockets of its own, so a simulation can run hundreds of nodes
+ * from a seed. {@link Membership} tracks members and {@link Tables} replicates network tables; this class joins the
+ * cluster through the seed addresses.
  */
 public final class GossipCore {
     private static final int SEEK_MILLIS = 1000;
@@ -81,7 +81,7 @@ public final class GossipCore {
         tables.remove(networkId, table, key);
     }
 
-    /** Says farewell. It takes a moment to reach others. */
+    /** Announces a graceful leave, which takes a moment to reach the peers. */
     public void depart() {
         tables.depart();
         tables.membership().leave();

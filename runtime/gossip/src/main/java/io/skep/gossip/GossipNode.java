@@ -28,11 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@link GossipCore} on real sockets: datagrams and connections of one port, keys, and the thread {@code gossip} that
- * does all of it.
+ * Runs a {@link GossipCore} on real sockets: UDP and TCP on one port, with encryption, all on the {@code gossip}
+ * thread.
  *
- * <p>Bounds: {@link #INBOUND_MAX} connections of others at a time, {@link #INBOUND_BYTES_MAX} of what they send, and
- * {@link #STREAM_MILLIS} for each.
+ * <p>Bounds: {@link #INBOUND_MAX} concurrent inbound connections, {@link #INBOUND_BYTES_MAX} buffered inbound bytes,
+ * and {@link #STREAM_MILLIS} per connection.
  */
 public final class GossipNode implements Gossip {
     /** Where engines listen; they cannot be told another. */
@@ -92,8 +92,8 @@ public final class GossipNode implements Gossip {
         } catch (IOException e) {
             closeSockets();
             throw new IOException(
-                    "cannot listen on " + bind.getAddress().getHostAddress() + ":" + port
-                            + " (tcp and udp), where nodes tell each other about networks: " + e.getMessage(),
+                    "failed to listen for gossip on " + bind.getAddress().getHostAddress() + ":" + port
+                            + " (tcp and udp): " + e.getMessage(),
                     e);
         }
         this.core = new GossipCore(
@@ -149,8 +149,8 @@ public final class GossipNode implements Gossip {
     @Override
     public void put(String networkId, String table, String key, ByteString value) {
         if (value.size() > Tables.VALUE_BYTES_MAX) {
-            throw new IllegalArgumentException("an entry of " + value.size() + " bytes, more than the "
-                    + Tables.VALUE_BYTES_MAX + " that nodes tell each other");
+            throw new IllegalArgumentException("gossip entry of " + value.size() + " bytes exceeds the limit of "
+                    + Tables.VALUE_BYTES_MAX + " bytes");
         }
         wish(() -> core.put(networkId, table, key, value));
     }
@@ -212,7 +212,7 @@ public final class GossipNode implements Gossip {
                 if (now() >= acceptAgainMillis) {
                     connections.interestOps(SelectionKey.OP_ACCEPT);
                 }
-                guard("a step", () -> core.advance(now()));
+                guard("run timers", () -> core.advance(now()));
                 long until = Math.min(endMillis, core.next());
                 for (StreamExchange exchange : outbound) {
                     until = Math.min(until, exchange.deadlineMillis);
@@ -226,9 +226,9 @@ public final class GossipNode implements Gossip {
                 } else {
                     selector.select(until == Long.MAX_VALUE ? 0 : wait);
                 }
-                guard("a step", () -> core.advance(now()));
+                guard("run timers", () -> core.advance(now()));
                 for (Runnable wish = wishes.poll(); wish != null; wish = wishes.poll()) {
-                    guard("a wish", wish);
+                    guard("apply a local change", wish);
                 }
                 for (SelectionKey key : selector.selectedKeys()) {
                     serve(key);
@@ -238,9 +238,9 @@ public final class GossipNode implements Gossip {
                 expire(inbound);
             }
         } catch (ClosedSelectorException e) {
-            LOG.debug("closed while the listener was busy");
+            LOG.debug("gossip: closed while the listener was busy");
         } catch (IOException e) {
-            LOG.error("nodes no longer tell each other about networks, until skepd starts again", e);
+            LOG.error("gossip: stopped after a fatal error; overlay networks are not updated until skepd restarts", e);
         } finally {
             closeSockets();
         }
@@ -251,7 +251,7 @@ public final class GossipNode implements Gossip {
         try {
             action.run();
         } catch (RuntimeException e) {
-            LOG.error("{} in what nodes tell each other failed", what, e);
+            LOG.error("gossip: failed to {}", what, e);
         }
     }
 
@@ -288,7 +288,7 @@ public final class GossipNode implements Gossip {
             } catch (MalformedMessageException e) {
                 complain(from, e);
             } catch (RuntimeException e) {
-                LOG.error("a message from {} failed", from, e);
+                LOG.error("gossip: failed to handle a message from {}", from, e);
             }
         }
     }
@@ -297,9 +297,9 @@ public final class GossipNode implements Gossip {
         long now = now();
         if (now - complainedMillis >= COMPLAIN_MILLIS) {
             complainedMillis = now;
-            LOG.warn("took no message about networks from {}: {}", from, reason.getMessage());
+            LOG.warn("gossip: dropped a message from {}: {}", from, reason.getMessage());
         } else {
-            LOG.debug("took no message about networks from {}: {}", from, reason.getMessage());
+            LOG.debug("gossip: dropped a message from {}: {}", from, reason.getMessage());
         }
     }
 
@@ -336,11 +336,11 @@ public final class GossipNode implements Gossip {
                 over = true;
             }
         } catch (IOException e) {
-            LOG.debug("a connection about networks failed: {}", e.getMessage());
+            LOG.debug("gossip: TCP connection failed: {}", e.getMessage());
         } catch (MalformedMessageException e) {
-            complain("a connection", e);
+            complain("a TCP connection", e);
         } catch (RuntimeException e) {
-            LOG.error("a message about networks failed", e);
+            LOG.error("gossip: failed to handle a TCP message", e);
         }
         if (over) {
             end(exchange);
@@ -369,7 +369,7 @@ public final class GossipNode implements Gossip {
             inbound.forEach(StreamExchange::close);
             outbound.forEach(StreamExchange::close);
         } catch (IOException e) {
-            LOG.debug("closing the port failed", e);
+            LOG.debug("gossip: failed to close sockets", e);
         }
     }
 
@@ -383,7 +383,7 @@ public final class GossipNode implements Gossip {
             try {
                 datagrams.send(ByteBuffer.wrap(keys.sealDatagram(message)), to);
             } catch (IOException e) {
-                LOG.debug("sent nothing to {}: {}", to, e.getMessage());
+                LOG.debug("gossip: failed to send a datagram to {}: {}", to, e.getMessage());
             }
         }
 
@@ -412,12 +412,12 @@ public final class GossipNode implements Gossip {
                     throw e;
                 }
             } catch (IOException e) {
-                LOG.debug("no connection to {}: {}", to, e.getMessage());
+                LOG.debug("gossip: failed to connect to {}: {}", to, e.getMessage());
             }
         }
     }
 
-    /** A listener whose faults stay its own. */
+    /** Keeps a listener's exceptions from reaching the gossip thread. */
     private final class Guarded implements Listener {
         private final Listener listener;
 
@@ -433,27 +433,27 @@ public final class GossipNode implements Gossip {
 
         @Override
         public void put(Entry entry) {
-            tell("a new entry", () -> listener.put(entry));
+            tell("handle a new entry", () -> listener.put(entry));
         }
 
         @Override
         public void removed(Entry entry) {
-            tell("the end of an entry", () -> listener.removed(entry));
+            tell("handle a removed entry", () -> listener.removed(entry));
         }
 
         @Override
         public void orphaned(Entry entry) {
-            tell("the end of an entry's owner", () -> listener.orphaned(entry));
+            tell("handle an orphaned entry", () -> listener.orphaned(entry));
         }
 
         @Override
         public void noted(String networkId, String key, String member) {
-            tell("a note of an entry", () -> listener.noted(networkId, key, member));
+            tell("handle a withdrawal acknowledgement", () -> listener.noted(networkId, key, member));
         }
 
         @Override
         public void members(Map<String, Member> byName) {
-            tell("a change of members", () -> listener.members(byName));
+            tell("handle a membership change", () -> listener.members(byName));
         }
     }
 }

@@ -5,13 +5,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of a table, or what is remembered of a deleted one.
+ * A table entry, or the tombstone of a deleted one.
  *
- * @param time when its owner said so, by its logical clock
- * @param forgetMillis for deleted entries
+ * @param time the owner's Lamport time of the change
+ * @param forgetMillis the time at which a tombstone is reaped
  */
 record Held(long time, String owner, ByteString value, long forgetMillis) {
-    /** Where it is in a network. */
+    /** The table and key of an entry within a network. */
     record Place(String table, String key) {}
 
     Held(long time, String owner, ByteString value) {

@@ -13,10 +13,10 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's keys and what they seal (AES-GCM). All of them open; the middle one seals. So nodes that are one
- * rotation apart understand each other: what is sealed with is the older one's next key, or the newer one's last.
+ * Encrypts and decrypts gossip messages with AES-GCM. All keys decrypt, and the middle one encrypts. Nodes that are one
+ * rotation apart can therefore communicate: each one's primary key is in the other's keyring.
  *
- * <p>For one thread.
+ * <p>Not thread-safe.
  */
 final class Keyring {
     /** By how much sealed bytes are longer. */
@@ -41,7 +41,7 @@ final class Keyring {
     /** @param random makes nonces, so it has to be a secure one */
     Keyring(List<Gossip.Key> keys, RandomGenerator random) {
         if (keys.isEmpty()) {
-            throw new IllegalArgumentException("there are no keys");
+            throw new IllegalArgumentException("at least one gossip key is required");
         }
         keys.stream()
                 .sorted(Comparator.comparingLong(Gossip.Key::lamportTime))
@@ -51,7 +51,7 @@ final class Keyring {
         try {
             this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no AES-GCM", e);
+            throw new IllegalStateException("this Java runtime does not support AES-GCM", e);
         }
     }
 
@@ -73,8 +73,8 @@ final class Keyring {
     static int length(ByteBuffer head) {
         int length = head.getInt(1);
         if (head.get(0) != SEALED || length < OVERHEAD_BYTES || length > MessageCodec.STREAM_BYTES_MAX) {
-            throw new MalformedMessageException("a stream starts with no sealed message, or one of more than "
-                    + MessageCodec.STREAM_BYTES_MAX + " bytes");
+            throw new MalformedMessageException(
+                    "stream message is not encrypted or is larger than " + MessageCodec.STREAM_BYTES_MAX + " bytes");
         }
         return length;
     }
@@ -103,17 +103,17 @@ final class Keyring {
             cipher.doFinal(plain, 0, plain.length, sealed, head.length + 1 + NONCE_BYTES);
             return sealed;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("cannot seal a message", e);
+            throw new IllegalStateException("failed to encrypt a gossip message", e);
         }
     }
 
     private ByteBuffer open(ByteBuffer sealed, byte[] head) {
         if (sealed.remaining() < OVERHEAD_BYTES) {
-            throw new MalformedMessageException("a message is too short to be sealed");
+            throw new MalformedMessageException("message is too short to be encrypted");
         }
         byte version = sealed.get();
         if (version != VERSION && version != VERSION_PADDED) {
-            throw new MalformedMessageException("a message is sealed in a way that is not known, or not at all");
+            throw new MalformedMessageException("message is not encrypted or has an unknown encryption version");
         }
         byte[] nonce = new byte[NONCE_BYTES];
         sealed.get(nonce);
@@ -122,7 +122,7 @@ final class Keyring {
             plain = open(keys.get(i), nonce, head, sealed);
         }
         if (plain == null) {
-            throw new MalformedMessageException("no key of the cluster opens a message");
+            throw new MalformedMessageException("no gossip key of this cluster can decrypt the message");
         }
         return ByteBuffer.wrap(plain, 0, plain.length - (version == VERSION_PADDED ? padding(plain) : 0));
     }
@@ -137,14 +137,14 @@ final class Keyring {
         } catch (AEADBadTagException e) {
             return null;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("cannot open a message", e);
+            throw new IllegalStateException("failed to decrypt a gossip message", e);
         }
     }
 
     private static int padding(byte[] plain) {
         int padding = plain.length == 0 ? 0 : plain[plain.length - 1];
         if (padding < 1 || padding > 16 || padding > plain.length) {
-            throw new MalformedMessageException("a message is padded in no known way");
+            throw new MalformedMessageException("message has invalid padding");
         }
         return padding;
     }

@@ -4,8 +4,8 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 
 /**
- * Unpacks what engines pack: LZW as in GIF, the lowest bit first, codes of 9 to 12 bits. Nothing is packed here, as
- * engines take messages as they are.
+ * Decompresses messages from Docker Engines: LZW as in GIF, least significant bit first, with codes of 9 to 12 bits.
+ * There is no compressor, because Docker Engines accept uncompressed messages.
  */
 final class Lzw {
     private static final int CLEAR = 256;
@@ -27,7 +27,7 @@ final class Lzw {
         while (true) {
             while (bitCount < width) {
                 if (!in.hasRemaining()) {
-                    throw new MalformedMessageException("packed bytes end too early");
+                    throw new MalformedMessageException("LZW data is truncated");
                 }
                 bits |= (in.get() & 0xff) << bitCount;
                 bitCount += 8;
@@ -45,7 +45,7 @@ final class Lzw {
                 continue;
             }
             if (code > highest) {
-                throw new MalformedMessageException("packed bytes name a text that was not there before");
+                throw new MalformedMessageException("LZW data contains an undefined code");
             }
             // The code that this very step defines is the text before, and its first byte again.
             boolean own = code == highest && last >= 0;
@@ -64,7 +64,7 @@ final class Lzw {
                 text[text.length - 1] = (byte) at;
             }
             if (out.size() + text.length - start > bytesMax) {
-                throw new MalformedMessageException("unpacked, a message has more than " + bytesMax + " bytes");
+                throw new MalformedMessageException("decompressed message is larger than " + bytesMax + " bytes");
             }
             out.write(text, start, text.length - start);
             if (last >= 0) {

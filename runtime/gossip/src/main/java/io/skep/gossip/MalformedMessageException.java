@@ -1,6 +1,6 @@
 package io.skep.gossip;
 
-/** Bytes from outside that are no message, or more of one than is taken. */
+/** Thrown when received bytes are not a valid message or exceed a size limit. */
 final class MalformedMessageException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

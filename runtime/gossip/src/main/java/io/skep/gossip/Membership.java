@@ -27,9 +27,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is there (SWIM, as memberlist does it). Each second one neighbour is pinged, then through others; who answers
- * nobody is suspected, and dead when it does not object in time. News is passed on to a few neighbours at random; every
- * half a minute two nodes tell each other all they know.
+ * Tracks cluster membership with SWIM, as memberlist does. Each second it pings one node, directly and then indirectly.
+ * A node that does not respond becomes suspect, and is declared dead unless it refutes that in time. Changes are
+ * gossiped to a few random nodes, and every 30 seconds two nodes exchange their full state (push/pull).
  */
 final class Membership {
     /** Protocols that engines understand: least, most and current; the same of the layer above. */
@@ -59,7 +59,7 @@ final class Membership {
     /** The least time between two datagrams to the same. */
     static final int PAUSE_MILLIS = 50;
 
-    /** The layer above: what it adds to what nodes tell each other, and what it hears. */
+    /** The layer above memberlist, which piggybacks its own data on gossip and receives membership events. */
     interface Above {
         /** Returns all that it knows, for another node. */
         ByteString state(boolean join);
@@ -82,7 +82,7 @@ final class Membership {
         ByteString withPing(Node node);
     }
 
-    /** A ping that waits for its answer. */
+    /** A ping that is waiting for its ack. */
     private static final class Probe {
         private final Runnable answered;
         private int refusals;

@@ -5,9 +5,9 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What one node tells another about who is there (memberlist). */
+/** A message of the memberlist protocol. */
 sealed interface Message {
-    /** What a node is to others. */
+    /** The membership state of a node. */
     enum State {
         ALIVE,
         SUSPECT,
@@ -15,7 +15,7 @@ sealed interface Message {
         LEFT
     }
 
-    /** A node as its neighbours describe it. */
+    /** A node's entry in a push/pull exchange. */
     record NodeState(
             String name,
             InetSocketAddress address,
@@ -24,10 +24,10 @@ sealed interface Message {
             State state,
             ByteString versions) {}
 
-    /** Asks whether a node is there. The answer goes to the source, or to where the question came from. */
+    /** Probes a node. The ack goes to the source or, without one, to the sender's address. */
     record Ping(long sequence, String node, @Nullable InetSocketAddress source, String sourceNode) implements Message {}
 
-    /** Asks to ping another node. */
+    /** Requests that the receiver ping another node. */
     record IndirectPing(
             long sequence,
             InetSocketAddress target,
@@ -39,7 +39,7 @@ sealed interface Message {
 
     record Ack(long sequence) implements Message {}
 
-    /** The node that was to be pinged does not answer. */
+    /** Reports that the target of an indirect ping did not respond. */
     record Nack(long sequence) implements Message {}
 
     record Failure(String reason) implements Message {}
@@ -49,12 +49,12 @@ sealed interface Message {
     record Alive(long incarnation, String node, InetSocketAddress address, ByteString meta, ByteString versions)
             implements Message {}
 
-    /** A node is gone; it left if it says so itself. */
+    /** Declares a node dead. If the node sends it about itself, it has left gracefully. */
     record Dead(long incarnation, String node, String from) implements Message {}
 
-    /** All that a node knows; answered with the same. */
+    /** A node's full state. The receiver responds with its own. */
     record PushPull(boolean join, List<NodeState> nodes, ByteString user) implements Message {}
 
-    /** A message of the layer above. */
+    /** A message for the delegate (NetworkDB). */
     record User(ByteString body) implements Message {}
 }

@@ -24,11 +24,11 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages as bytes, and back: what is inside the encryption. Engines put several messages into one datagram, pack them
- * and add a checksum; all of that is read here, and only the first is done.
+ * Encodes and decodes memberlist messages inside the encryption layer. Docker Engines send compound, compressed and
+ * checksummed messages; all three are decoded, but only compound messages are produced.
  *
- * <p>Bounds: a datagram has at most {@link #DATAGRAM_BYTES_MAX} when it is unpacked, a stream {@link #STREAM_BYTES_MAX}
- * with at most {@link #NODES_MAX} nodes.
+ * <p>Bounds: after decompression a datagram has at most {@link #DATAGRAM_BYTES_MAX} bytes, and a stream at most
+ * {@link #STREAM_BYTES_MAX} bytes and {@link #NODES_MAX} nodes.
  */
 final class MessageCodec {
     static final int DATAGRAM_BYTES_MAX = 1 << 16;
@@ -93,12 +93,12 @@ final class MessageCodec {
             CRC32 checksum = new CRC32();
             checksum.update(plain.duplicate());
             if ((int) checksum.getValue() != expected) {
-                throw new MalformedMessageException("a datagram's checksum does not match");
+                throw new MalformedMessageException("datagram checksum mismatch");
             }
         }
         plain = unpacked(plain, DATAGRAM_BYTES_MAX);
         if (!plain.hasRemaining()) {
-            throw new MalformedMessageException("a datagram is empty");
+            throw new MalformedMessageException("datagram is empty");
         }
         List<Message> messages = new ArrayList<>(1);
         if (plain.get(plain.position()) != COMPOUND) {
@@ -108,7 +108,7 @@ final class MessageCodec {
         plain.get();
         int count = plain.hasRemaining() ? plain.get() & 0xff : 0;
         if (plain.remaining() < 2 * count) {
-            throw new MalformedMessageException("a datagram of several messages ends before their lengths");
+            throw new MalformedMessageException("compound message is truncated");
         }
         ByteBuffer lengths = plain.slice(plain.position(), 2 * count);
         int at = plain.position() + 2 * count;
@@ -130,7 +130,7 @@ final class MessageCodec {
         ByteBuffer plain = unpacked(in, STREAM_BYTES_MAX);
         Message message = plain.hasRemaining() ? read(plain, true) : null;
         if (message == null) {
-            throw new MalformedMessageException("a stream has no message that is known");
+            throw new MalformedMessageException("stream contains no known message type");
         }
         return message;
     }
@@ -149,7 +149,7 @@ final class MessageCodec {
         in.get();
         Fields fields = Fields.read(in);
         if (fields.number("Algo") != 0) {
-            throw new MalformedMessageException("packed in a way that is not known: " + fields.number("Algo"));
+            throw new MalformedMessageException("unknown compression algorithm " + fields.number("Algo"));
         }
         return ByteBuffer.wrap(Lzw.unpack(fields.bytes("Buf").asReadOnlyByteBuffer(), bytesMax));
     }
@@ -293,14 +293,14 @@ final class MessageCodec {
     private static PushPull pushPull(Fields header, ByteBuffer in) {
         long count = header.number("Nodes");
         if (count < 0 || count > NODES_MAX) {
-            throw new MalformedMessageException("a list of " + count + " nodes");
+            throw new MalformedMessageException("invalid node count " + count + " in push/pull message");
         }
         List<NodeState> nodes = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Fields fields = Fields.read(in);
             long state = fields.number("State");
             if (state < 0 || state >= STATES.size()) {
-                throw new MalformedMessageException("a node in a state that is not known: " + state);
+                throw new MalformedMessageException("unknown node state " + state);
             }
             nodes.add(new NodeState(
                     fields.text("Name"),
@@ -315,7 +315,7 @@ final class MessageCodec {
 
     private static ByteString rest(ByteBuffer in, long length) {
         if (length < 0 || length > in.remaining()) {
-            throw new MalformedMessageException("a stream ends before its " + length + " bytes");
+            throw new MalformedMessageException("stream is truncated: expected " + length + " bytes");
         }
         return ByteString.copyFrom(in, (int) length);
     }
@@ -329,13 +329,13 @@ final class MessageCodec {
     private static InetSocketAddress address(Fields fields, String host, String port) {
         long number = fields.number(port);
         if (number < 0 || number > 0xffff) {
-            throw new MalformedMessageException("port " + number);
+            throw new MalformedMessageException("invalid port " + number);
         }
         try {
             return new InetSocketAddress(
                     InetAddress.getByAddress(fields.bytes(host).toByteArray()), (int) number);
         } catch (UnknownHostException e) {
-            throw new MalformedMessageException("an address of no known length", e);
+            throw new MalformedMessageException("invalid IP address length", e);
         }
     }
 }

@@ -14,7 +14,7 @@ import io.skep.gossip.wire.Noted;
 import io.skep.gossip.wire.TableEvent;
 import java.util.List;
 
-/** The messages of {@link Tables} as bytes. */
+/** Encodes the messages of {@link Tables}. */
 final class NetworkMessages {
     private NetworkMessages() {}
 

@@ -7,7 +7,7 @@ import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.Set;
 
-/** A node as {@link Membership} knows it. */
+/** The state of one node in {@link Membership}. */
 final class Node {
     final String name;
     InetSocketAddress address;

@@ -3,7 +3,7 @@ package io.skep.gossip;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Another node as {@link Tables} knows it: whether it is there, and in which networks it takes part. */
+/** The state of another node in {@link Tables}: its presence and the networks that it has joined. */
 final class Peer {
     enum Presence {
         ACTIVE,
@@ -11,7 +11,7 @@ final class Peer {
         LEFT
     }
 
-    /** That a node takes part in a network since a logical time, or that it left it then. */
+    /** Records that a node joined or left a network at a Lamport time. */
     record Attachment(long time, long forgetMillis) {
         boolean leaving() {
             return forgetMillis != Long.MAX_VALUE;

@@ -9,8 +9,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of {@link GossipNode}: a sealed message goes one way, and one may come back. Buffers grow with what
- * has arrived, not with what was announced.
+ * One TCP connection of {@link GossipNode}: an encrypted request and an optional response. Buffers grow with the bytes
+ * received, not with the announced length.
  */
 final class StreamExchange {
     private static final int FIRST_BYTES = 4096;
@@ -18,7 +18,7 @@ final class StreamExchange {
     /** What is written at once: the JDK keeps as much memory beside the heap for good. */
     private static final int SLICE_BYTES = 64 << 10;
 
-    /** Takes a whole message, its head included, and returns what is to be sent back; null if that is all. */
+    /** Receives a complete message, including its header, and returns the response or null. */
     interface Receiver {
         byte @Nullable [] received(ByteBuffer sealed);
     }
@@ -116,7 +116,7 @@ final class StreamExchange {
             int room = Math.min(wanted, in.length) - received;
             int count = channel.read(ByteBuffer.wrap(in, received, Math.min(room, SLICE_BYTES)));
             if (count < 0) {
-                throw new IOException("the connection ended before the message");
+                throw new IOException("connection closed before the message was complete");
             }
             if (count == 0) {
                 return;

@@ -38,16 +38,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes put into the tables of networks (NetworkDB of Docker's engines). A node holds the entries of the networks
- * it takes part in, each as its owner last said, by a logical clock. It hears changes as news, and now and then all
- * entries at once, from another node that takes part.
+ * Replicates per-network tables, compatible with Docker Engine's NetworkDB. A node stores the entries of the networks
+ * that it has joined, each at its owner's latest Lamport time. Changes arrive by gossip, and periodically by a bulk
+ * sync with another node in the network.
  *
- * <p>An entry is held only while its owner is there and takes part in the network: when that ends, so does the entry,
- * without a word from anybody. A deleted entry is remembered for half an hour, so that it does not come back from a
- * node that missed its end. What others say of this node's own entries is corrected.
+ * <p>An entry exists only while its owner is alive and in the network; after that, each node removes it without a
+ * message. A tombstone is kept for 30 minutes, so that a node that missed the deletion cannot resurrect the entry.
+ * Stale claims about this node's own entries are corrected.
  *
- * <p>News may be lost for good, behind a cable that is out for a moment. So nodes of Skep send checksums of their
- * networks with the ping of each second, and exchange all entries as soon as these differ, and not while they agree.
+ * <p>Gossip can be lost for good during a short outage. Skep nodes therefore send per-network checksums with each
+ * second's ping, and bulk sync as soon as these differ, but not while they match.
  */
 final class Tables implements Membership.Above {
     /** Bytes of a value that still reach others. */
@@ -93,7 +93,7 @@ final class Tables implements Membership.Above {
 
     private static final int MESSAGE_BYTES = 8;
 
-    /** A network of this node. */
+    /** The local state of one network. */
     private final class Network {
         private final String id;
         private boolean attached;
@@ -311,7 +311,7 @@ final class Tables implements Membership.Above {
                         .build());
             }
         } catch (InvalidProtocolBufferException e) {
-            throw new MalformedMessageException("what a node says of networks is not understood", e);
+            throw new MalformedMessageException("failed to decode NetworkDB push/pull state", e);
         }
     }
 
@@ -409,7 +409,7 @@ final class Tables implements Membership.Above {
 
     private void message(ByteString body, boolean bulk, int depth) {
         if (depth > DEPTH_MAX) {
-            throw new MalformedMessageException("messages are nested too deep");
+            throw new MalformedMessageException("messages are nested too deeply");
         }
         try {
             GossipMessage message = GossipMessage.parseFrom(body);
@@ -445,7 +445,7 @@ final class Tables implements Membership.Above {
                 default -> {}
             }
         } catch (InvalidProtocolBufferException e) {
-            throw new MalformedMessageException("a message about networks is not understood", e);
+            throw new MalformedMessageException("failed to decode NetworkDB message", e);
         }
     }
 

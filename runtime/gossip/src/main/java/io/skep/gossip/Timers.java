@@ -3,7 +3,7 @@ package io.skep.gossip;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/** What is due later, in a time that comes from outside. */
+/** A queue of scheduled tasks, driven by an external clock. */
 final class Timers {
     private record Due(long atMillis, long sequence, Runnable task) {}
 
@@ -43,7 +43,7 @@ final class Timers {
         return first == null ? Long.MAX_VALUE : first.atMillis;
     }
 
-    /** A task that waits for somebody to want it, and runs once for all who wanted it meanwhile. */
+    /** A task that runs on request, once for all requests made since its last run. */
     final class Pulse {
         private final Runnable task;
         private long atMillis = Long.MAX_VALUE;

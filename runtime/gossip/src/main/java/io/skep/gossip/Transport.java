@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** How messages leave: a real network or a simulated one. */
+/** Sends gossip messages over a real or simulated network. */
 public interface Transport {
     /** Sends bytes that may be lost. */
     void datagram(InetSocketAddress to, byte[] message);

@@ -17,9 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures what nodes cost that tell each other of networks and have nothing new to say, all in one process, each on an
- * address of the loopback network: processor time and memory of each. {@code java io.skep.gossip.GossipFigures NODES
- * SECONDS}.
+ * Measures the CPU time and memory per idle gossip node. All nodes run in one process, each on its own loopback
+ * address. Arguments: {@code NODES SECONDS}.
  */
 final class GossipFigures {
     private static final String NETWORK = "0123456789abcdefghijklmno";
@@ -98,7 +97,7 @@ final class GossipFigures {
         return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() + direct;
     }
 
-    /** Counts the entries of others, each once. */
+    /** Counts distinct remote entries. */
     private static final class Counting implements Gossip.Listener {
         private final AtomicInteger heard;
         private final Set<String> known = new HashSet<>();

@@ -22,12 +22,12 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Nodes on real sockets, each with an address of the loopback network. */
+/** Tests nodes on real sockets, each on its own loopback address. */
 @Timeout(60)
 class GossipNodeTest {
     private static final String NETWORK = "0123456789abcdefghijklmno";
 
-    /** What a node has heard. */
+    /** Records the events that a node receives. */
     private static final class Heard implements Listener {
         private final Map<String, String> entries = new TreeMap<>();
         private Map<String, Member> members = Map.of();

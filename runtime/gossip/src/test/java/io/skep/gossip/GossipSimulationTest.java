@@ -27,9 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Many nodes under virtual time, with messages that are lost and come late, cut networks, nodes that die, leave and
- * start again, and addresses that are used again. When that has ended, all nodes of a network have to know exactly the
- * entries that their living owners have.
+ * Runs many nodes in virtual time with message loss and delay, partitions, crashes, graceful leaves, restarts and
+ * address reuse. After the faults stop, all nodes of a network must have exactly the entries of the live owners.
  */
 class GossipSimulationTest {
     private static final List<String> NETWORKS = List.of("net-a", "net-b", "net-c");
@@ -39,7 +38,7 @@ class GossipSimulationTest {
 
     private record Event(long atMillis, long number, Runnable action) {}
 
-    /** All nodes and what is between them. */
+    /** All nodes and the network between them. */
     private static final class World {
         private final Random random;
         private final PriorityQueue<Event> events =

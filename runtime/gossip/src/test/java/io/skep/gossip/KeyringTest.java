@@ -47,7 +47,7 @@ class KeyringTest {
         Keyring stranger = new Keyring(List.of(key(9, 2)), new Random(4));
         assertThatThrownBy(() -> older.openDatagram(ByteBuffer.wrap(stranger.sealDatagram(message))))
                 .isInstanceOf(MalformedMessageException.class)
-                .hasMessageContaining("no key");
+                .hasMessageContaining("no gossip key");
     }
 
     @Example

@@ -48,7 +48,7 @@ class LzwTest {
         assertThat(packed).hasSizeLessThan(4000);
         assertThatThrownBy(() -> Lzw.unpack(ByteBuffer.wrap(packed), 1 << 16))
                 .isInstanceOf(MalformedMessageException.class)
-                .hasMessageContaining("more than 65536 bytes");
+                .hasMessageContaining("larger than 65536 bytes");
     }
 
     @Property(tries = 3000, seed = "3")
@@ -56,7 +56,7 @@ class LzwTest {
         try {
             assertThat(Lzw.unpack(ByteBuffer.wrap(packed), 1000)).hasSizeLessThanOrEqualTo(1000);
         } catch (MalformedMessageException e) {
-            assertThat(e).hasMessageContaining("packed");
+            assertThat(e).hasMessageFindingMatch("^(LZW data|decompressed message) ");
         }
     }
 

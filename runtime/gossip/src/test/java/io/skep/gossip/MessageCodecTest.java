@@ -32,7 +32,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tag;
 
-/** The bytes are those that engines write. */
+/** Tests the codec against bytes written by Docker Engines. */
 @Tag("parser")
 class MessageCodecTest {
     private static final InetSocketAddress ADDRESS = new InetSocketAddress("10.0.0.1", 7946);

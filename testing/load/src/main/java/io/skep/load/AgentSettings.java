@@ -3,12 +3,12 @@ package io.skep.load;
 import java.util.random.RandomGenerator;
 
 /**
- * How the agents behave.
+ * The timing and reporting behaviour of the simulated agents.
  *
- * @param prepareMillis how long making a container takes on average; each takes between half and one and a half of it
- * @param startMillis the same of its start
- * @param stopMillis the same of its stop
- * @param statusesPerCall how many statuses an agent reports in one call: 1 as a stock engine, 100 as Skep's agent
+ * @param prepareMillis the mean time to create a container; each takes 0.5 to 1.5 times the mean
+ * @param startMillis the mean time to start a container
+ * @param stopMillis the mean time to stop a container
+ * @param statusesPerCall task statuses per call: 1 like Docker Engine, 100 like Skep's agent
  */
 record AgentSettings(int prepareMillis, int startMillis, int stopMillis, int statusesPerCall) {
     long workMillis(TaskLife.Work work, RandomGenerator random) {

@@ -7,7 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What comes back from one call or stream, always on the agents' thread: deadlines would otherwise be told on another.
+ * Delivers the responses of one call or stream on the agents' event loop. gRPC would otherwise report deadline errors
+ * on another thread.
  */
 final class Answer<T> implements StreamObserver<T> {
     private final EventLoop loop;

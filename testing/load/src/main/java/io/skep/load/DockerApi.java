@@ -34,18 +34,18 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls of the Docker API over one kept connection, each of them timed. Small on purpose: it reads what engines send,
- * no more of HTTP than that. Not safe for several threads.
+ * A minimal Docker API client that times each call on one persistent connection. It supports only as much HTTP as the
+ * engines use. Not thread-safe.
  */
 final class DockerApi implements AutoCloseable {
     private static final String VERSION = "/v1.41";
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
     /**
-     * How to reach the API.
+     * The API endpoint.
      *
      * @param uri {@code unix:///path} or {@code tcp://host:port}
-     * @param certificates folder with {@code ca.pem}, {@code cert.pem} and {@code key.pem} for TLS, or null
+     * @param certificates the directory with {@code ca.pem}, {@code cert.pem} and {@code key.pem} for TLS, or null
      */
     record Target(URI uri, @Nullable Path certificates) {
         static Target parse(String text, @Nullable Path certificates) {
@@ -53,7 +53,8 @@ final class DockerApi implements AutoCloseable {
             try {
                 uri = URI.create(text);
             } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException("'" + text + "' is no address of a Docker API", e);
+                throw new IllegalArgumentException(
+                        "invalid Docker API address \"" + text + "\": expected unix:///PATH or tcp://HOST:PORT", e);
             }
             boolean unix = "unix".equals(uri.getScheme())
                     && uri.getPath() != null
@@ -61,7 +62,7 @@ final class DockerApi implements AutoCloseable {
             boolean tcp = "tcp".equals(uri.getScheme()) && uri.getHost() != null && uri.getPort() > 0;
             if (!unix && !tcp) {
                 throw new IllegalArgumentException(
-                        "'" + text + "' is no address of a Docker API: it is unix:///PATH or tcp://HOST:PORT");
+                        "invalid Docker API address \"" + text + "\": expected unix:///PATH or tcp://HOST:PORT");
             }
             return new Target(uri, certificates);
         }
@@ -99,7 +100,8 @@ final class DockerApi implements AutoCloseable {
             }
             return objects;
         } catch (JsonException e) {
-            throw new LoadException("the API sent no list for " + path + ": " + e.getMessage(), e);
+            throw new LoadException(
+                    "failed to parse the response for " + path + " as a JSON array: " + e.getMessage(), e);
         }
     }
 
@@ -116,7 +118,7 @@ final class DockerApi implements AutoCloseable {
         try {
             return JSON.fromJsonObject(new String(body, StandardCharsets.UTF_8));
         } catch (JsonException e) {
-            throw new LoadException("the API sent no object: " + e.getMessage(), e);
+            throw new LoadException("failed to parse the API response as a JSON object: " + e.getMessage(), e);
         }
     }
 
@@ -131,7 +133,7 @@ final class DockerApi implements AutoCloseable {
             return answer;
         } catch (IOException e) {
             close();
-            throw new LoadException("the API at " + target.uri() + " cannot be reached: " + e.getMessage(), e);
+            throw new LoadException("failed to reach the API at " + target.uri() + ": " + e.getMessage(), e);
         }
     }
 
@@ -165,7 +167,8 @@ final class DockerApi implements AutoCloseable {
                     null);
             return context.getSocketFactory().createSocket();
         } catch (CredentialException | GeneralSecurityException e) {
-            throw new LoadException("no TLS with the certificates in " + folder + ": " + e.getMessage(), e);
+            throw new LoadException(
+                    "failed to set up TLS with the certificates in " + folder + ": " + e.getMessage(), e);
         }
     }
 
@@ -188,7 +191,7 @@ final class DockerApi implements AutoCloseable {
         out.flush();
         String[] status = line(in).split(" ", 3);
         if (status.length < 2 || !status[0].startsWith("HTTP/1.")) {
-            throw new IOException("it does not speak HTTP");
+            throw new IOException("the response is not HTTP");
         }
         int code = Integer.parseInt(status[1]);
         long length = -1;
@@ -213,7 +216,7 @@ final class DockerApi implements AutoCloseable {
             close();
         }
         if (code >= 400) {
-            throw new LoadException("the API answers " + code + " to " + method + " " + path + ": "
+            throw new LoadException(method + " " + path + " returned status " + code + ": "
                     + new String(answer, StandardCharsets.UTF_8).strip());
         }
         return answer;
@@ -241,7 +244,7 @@ final class DockerApi implements AutoCloseable {
         while (true) {
             int c = in.read();
             if (c < 0) {
-                throw new EOFException("the connection ended");
+                throw new EOFException("connection closed");
             }
             if (c == '\n') {
                 return line.toString();

@@ -2,7 +2,7 @@ package io.skep.load;
 
 import java.net.InetSocketAddress;
 
-/** The address of a manager as users write it: host:port, where without a port 2377 is meant. */
+/** Parses a manager address, {@code HOST[:PORT]}. The default port is 2377. */
 final class Endpoint {
     private static final int PORT_DEFAULT = 2377;
 
@@ -17,7 +17,7 @@ final class Endpoint {
             host = host.substring(1, host.length() - 1);
         }
         if (host.isEmpty()) {
-            throw new IllegalArgumentException("'" + text + "' names no host; an address is HOST or HOST:PORT");
+            throw new IllegalArgumentException("invalid address \"" + text + "\": expected HOST or HOST:PORT");
         }
         int port = PORT_DEFAULT;
         if (hasPort) {
@@ -25,15 +25,16 @@ final class Endpoint {
                 port = Integer.parseInt(text.substring(colon + 1));
             } catch (NumberFormatException e) {
                 throw new IllegalArgumentException(
-                        "'" + text.substring(colon + 1) + "' in '" + text + "' is no port; an address is HOST:PORT", e);
+                        "invalid port \"" + text.substring(colon + 1) + "\" in \"" + text + "\": expected HOST:PORT",
+                        e);
             }
             if (port < 1 || port > 65535) {
-                throw new IllegalArgumentException("the port of '" + text + "' is not in 1 to 65535");
+                throw new IllegalArgumentException("invalid port in \"" + text + "\": expected 1 to 65535");
             }
         }
         InetSocketAddress address = new InetSocketAddress(host, port);
         if (address.isUnresolved()) {
-            throw new IllegalArgumentException("the host '" + host + "' is not known");
+            throw new IllegalArgumentException("failed to resolve host \"" + host + "\"");
         }
         return address;
     }

@@ -21,7 +21,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * All agents of a run. Its methods are for any thread but that of the agents: they hand over to it and may wait for it.
+ * All agents of a run. Its methods delegate to the agents' event loop and may block, so they must not be called from
+ * it.
  */
 final class Fleet implements AutoCloseable {
     private static final long NANO_CPUS = 4_000_000_000L;
@@ -98,7 +99,7 @@ final class Fleet implements AutoCloseable {
         await(all);
     }
 
-    /** How far agents have joined; on their thread. */
+    /** The progress of a batch of joins. Confined to the agents' event loop. */
     private static final class Progress {
         final int end;
         int next;

@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * How one agent gets its certificate, call by call as a stock engine does: the root over a connection that trusts
- * nobody, then a request with the token over another, then the wait for the signature.
+ * Obtains one agent's certificate with the same calls as Docker Engine: fetch the root CA over an unverified
+ * connection, send the CSR and join token over a second connection, then poll for the signed certificate.
  */
 final class Joining {
     private static final int TRIES_MAX = 20;
@@ -77,14 +77,15 @@ final class Joining {
                                     try {
                                         TrustRoot root = TrustRoot.parse(response.getCertificate());
                                         if (!token.matches(root)) {
-                                            fail("the manager at " + manager
-                                                    + " is not of the cluster that the token was made for");
+                                            fail("the join token does not match the root CA of the manager at "
+                                                    + manager);
                                             return;
                                         }
                                         tries = 0;
                                         ask(root);
                                     } catch (CredentialException e) {
-                                        fail("the manager at " + manager + " sent " + e.getMessage());
+                                        fail("failed to read the root CA certificate of the manager at " + manager
+                                                + ": " + e.getMessage());
                                     }
                                 },
                                 status -> retry(channel, status, this::fetchRoot)));
@@ -150,7 +151,7 @@ final class Joining {
                     request,
                     links.clock().instant()));
         } catch (CredentialException e) {
-            fail("the manager at " + manager + " sent a certificate that cannot be used: " + e.getMessage());
+            fail("the manager at " + manager + " issued an invalid certificate: " + e.getMessage());
         }
     }
 
@@ -161,7 +162,7 @@ final class Joining {
             default -> false;
         };
         if (!mayPass || ++tries == TRIES_MAX) {
-            fail("the manager at " + manager + " does not take an agent: " + status.getCode()
+            fail("failed to join an agent through the manager at " + manager + ": " + status.getCode()
                     + (status.getDescription() == null ? "" : ", " + status.getDescription())
                     + (status.getCause() == null ? "" : " (" + status.getCause().getMessage() + ")"));
             return;

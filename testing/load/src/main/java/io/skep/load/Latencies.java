@@ -2,7 +2,7 @@ package io.skep.load;
 
 import java.util.Arrays;
 
-/** Durations of one kind of event, all of them kept, so that percentiles are exact. Not safe for several threads. */
+/** Records all durations of one kind of event, so that percentiles are exact. Not thread-safe. */
 final class Latencies {
     private long[] nanos = new long[64];
     private int count;

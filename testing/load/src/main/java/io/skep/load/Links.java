@@ -26,11 +26,11 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 
 /**
- * The connections of all agents, on one thread: that of {@link #loop}, on which every answer arrives.
+ * Opens the gRPC channels of all agents on one event loop, {@link #loop}, on which all responses arrive.
  *
- * <p>Each connection has a TLS context of its own, as if it came from a machine of its own: none resumes the session of
- * another, so a manager pays for every handshake. As in the room {@code agent}, TLS is below gRPC: its own would end
- * connections to a Docker Engine 20.10 that has renewed its certificate.
+ * <p>Each connection has its own TLS context, as if it came from a separate machine, so no session is resumed and the
+ * manager pays for every handshake. As in the {@code agent} module, TLS runs below gRPC, because gRPC's own TLS would
+ * drop connections to a Docker Engine 20.10 that has renewed its certificate.
  */
 final class Links implements AutoCloseable {
     private static final int WINDOW_BYTES = 65_535;
@@ -86,7 +86,7 @@ final class Links implements AutoCloseable {
         try {
             tls = builder.build();
         } catch (SSLException e) {
-            throw new IllegalStateException("this JDK has no TLS", e);
+            throw new IllegalStateException("this Java runtime does not support TLS", e);
         }
         return NettyChannelBuilder.forAddress(manager)
                 .overrideAuthority(name)

@@ -45,16 +45,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One agent that runs nothing: it joins, keeps a session and says of every task what a real engine would say.
+ * A simulated agent that joins, keeps a session and reports task states like a real engine, without running containers.
  *
- * <p>What it sends is what a stock engine sends: one connection, on it the session, the assignments and the log
- * subscriptions; a heartbeat at once and then after each period that the manager gives; each change of a task's state
- * at once, one task in a call and one call at a time, where only the newest state of a task waits. So of the five
- * states up to RUNNING a manager hears those that lie apart: ACCEPTED, PREPARING, then STARTING when the container is
- * made, then RUNNING. With more than one status in a call it reports as Skep's own agent does.
+ * <p>Its traffic matches Docker Engine's: one connection with the session, assignment and log subscription streams; an
+ * immediate heartbeat and then one per period set by the manager; and each task state change immediately, one task per
+ * call and one call at a time, queueing only a task's newest state. Of the five states up to RUNNING, the manager
+ * therefore sees ACCEPTED, PREPARING, STARTING (once the container is created) and RUNNING. With several statuses per
+ * call it reports like Skep's agent.
  *
- * <p>A session that breaks is built anew on one of the managers that were told last, with the pause of a stock engine.
- * Belongs to the thread of {@link Links#loop}.
+ * <p>A broken session is reopened on one of the last known managers, with Docker Engine's backoff. Confined to
+ * {@link Links#loop}.
  */
 final class LoadAgent {
     private static final Logger LOG = LoggerFactory.getLogger(LoadAgent.class);
@@ -136,7 +136,7 @@ final class LoadAgent {
 
     private Session openSession() {
         if (credentials == null || identity == null) {
-            throw new IllegalStateException("an agent opens its session after it has joined");
+            throw new IllegalStateException("an agent must join before it opens a session");
         }
         InetSocketAddress manager = managers.get(random.nextInt(managers.size()));
         Session next = new Session(links.authenticated(manager, identity));
@@ -309,7 +309,7 @@ final class LoadAgent {
                 TimeUnit.MILLISECONDS);
     }
 
-    /** One session, up to the end of any of its streams or the failure of any call. */
+    /** One dispatcher session. It ends when any of its streams ends or any call fails. */
     private final class Session {
         private final ManagedChannel channel;
         private final DispatcherStub dispatcher;
@@ -371,7 +371,7 @@ final class LoadAgent {
                     managers = found;
                 }
             } catch (IllegalArgumentException e) {
-                LOG.warn("a manager told an address that is none: {}", e.getMessage());
+                LOG.warn("received an invalid manager address: {}", e.getMessage());
             }
         }
 
@@ -443,7 +443,7 @@ final class LoadAgent {
             }
             end();
             if (!ready.isDone()) {
-                LOG.info("the first session of an agent failed: {}", status);
+                LOG.info("failed to open an agent's first session: {}", status);
             }
             lost(this, status);
         }

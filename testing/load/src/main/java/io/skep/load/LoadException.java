@@ -1,6 +1,6 @@
 package io.skep.load;
 
-/** Why the load could not be made or measured, in one line for the user. */
+/** A failure to generate or measure the load, with a one-line message for the user. */
 final class LoadException extends Exception {
     LoadException(String message) {
         super(message);

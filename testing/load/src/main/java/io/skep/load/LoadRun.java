@@ -18,12 +18,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run: agents join, services are created, scaled, updated and removed, and what that cost the managers is written
- * down.
+ * One benchmark run: joins agents, then creates, scales, updates and removes services, and records the cost to the
+ * managers.
  *
- * <p>Times end when the agents know (a report was taken, an assignment came), so waiting asks nothing of the managers.
- * Then the API is asked until it tells the same. Processor time of a phase is that of the managers from its beginning
- * until the API agreed; collecting a JVM's garbage and reading memory happen between phases and are left out.
+ * <p>Timings end when the agents observe the result (an accepted report, a received assignment), so waiting puts no
+ * load on the managers. The API is then polled until it agrees. A phase's CPU time is that of the managers from its
+ * start until the API agrees. Forced garbage collections and memory readings happen between phases and are excluded.
  */
 final class LoadRun {
     private static final String PREFIX = "load-";
@@ -34,14 +34,14 @@ final class LoadRun {
     private static final double PERCENT = 100;
 
     /**
-     * What to do.
+     * The parameters of a run.
      *
-     * @param managers addresses where agents join, by turns
-     * @param services over which the tasks are spread
-     * @param agentsFirst how many of the agents join before the others, measured apart from them; 0 for none
-     * @param joinParallel how many agents join at a time
-     * @param steps which of create, scale, update, remove
-     * @param timeoutSeconds after which a phase has failed
+     * @param managers the addresses that agents join, round-robin
+     * @param services the number of services that the tasks are spread over
+     * @param agentsFirst the number of agents that join first and are measured separately; 0 for none
+     * @param joinParallel the number of concurrent joins
+     * @param steps any of create, scale, update and remove
+     * @param timeoutSeconds the timeout for each phase
      */
     record Plan(
             List<InetSocketAddress> managers,
@@ -83,14 +83,14 @@ final class LoadRun {
         result.put("tasks", plan.tasks());
         result.put("services", plan.services());
         result.put("statusesPerCall", plan.agentSettings().statusesPerCall());
-        say("making keys for " + plan.agents() + " agents");
+        say("generating keys for " + plan.agents() + " agents");
         try (DockerApi api = new DockerApi(plan.api());
                 DockerApi probeApi = new DockerApi(plan.api());
                 Fleet fleet =
                         new Fleet(plan.managers(), plan.token(), plan.agents(), plan.agentSettings(), plan.seed())) {
             if (!api.getList("list", "/services?filters=" + filter("name", PREFIX))
                     .isEmpty()) {
-                throw new LoadException("there are services named " + PREFIX + "… already; remove them first");
+                throw new LoadException("services named " + PREFIX + "* already exist; remove them first");
             }
             ManagerProcesses.@Nullable Memory before = memory("memoryBefore");
             if (plan.agentsFirst() > 0) {
@@ -185,7 +185,7 @@ final class LoadRun {
             Map<String, Object> answer = api.post("service create", "/services/create", spec(name, IMAGE, replicas(i)));
             serviceIds.put(name, String.valueOf(answer.get("ID")));
         }
-        await(fleet, "all tasks run", seen -> seen.running() >= plan.tasks());
+        await(fleet, "all tasks are running", seen -> seen.running() >= plan.tasks());
         phase.agentsDone();
         fleet.ask(seen -> {
             seen.stopTiming();
@@ -211,13 +211,13 @@ final class LoadRun {
         say("scaling by " + more + " tasks");
         Phase up = new Phase("scaleUp", more);
         change(api, PREFIX + 0, spec(PREFIX + 0, IMAGE, replicas(0) + more));
-        await(fleet, "the new tasks run", seen -> seen.running() >= plan.tasks() + more);
+        await(fleet, "the new tasks are running", seen -> seen.running() >= plan.tasks() + more);
         up.agentsDone();
         awaitRunning(api, plan.tasks() + more);
         up.apiDone();
         Phase down = new Phase("scaleDown", more);
         change(api, PREFIX + 0, spec(PREFIX + 0, IMAGE, replicas(0)));
-        await(fleet, "the tasks are gone", seen -> seen.held() <= plan.tasks());
+        await(fleet, "the extra tasks are removed", seen -> seen.held() <= plan.tasks());
         down.agentsDone();
         awaitRunning(api, plan.tasks());
         down.apiDone();
@@ -240,10 +240,10 @@ final class LoadRun {
         for (String name : serviceIds.keySet()) {
             api.delete("service remove", "/services/" + name);
         }
-        await(fleet, "no task is left", seen -> seen.held() == 0);
+        await(fleet, "all tasks are removed", seen -> seen.held() == 0);
         phase.agentsDone();
         until(
-                "the API knows no task",
+                "the API lists no tasks",
                 () -> api.getList("tasks", "/tasks?filters=" + filter("name", PREFIX))
                         .isEmpty());
         phase.apiDone();
@@ -273,14 +273,14 @@ final class LoadRun {
             throws LoadException, InterruptedException {
         Map<String, Object> service = api.getObject("service inspect", "/services/" + name);
         if (!(service.get("Version") instanceof Map<?, ?> version) || !(version.get("Index") instanceof Number index)) {
-            throw new LoadException("the API tells no version of service " + name);
+            throw new LoadException("the API returned no version for service " + name);
         }
         var _ = api.post(
                 "service update", "/services/" + service.get("ID") + "/update?version=" + index.longValue(), spec);
     }
 
     private void awaitRunning(DockerApi api, int count) throws LoadException, InterruptedException {
-        until("the API tells that " + count + " tasks run", () -> {
+        until("the API reports " + count + " running tasks", () -> {
             long running = 0;
             for (Map<String, Object> service :
                     api.getList("services with status", "/services?status=true&filters=" + filter("name", PREFIX))) {
@@ -301,7 +301,7 @@ final class LoadRun {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(plan.timeoutSeconds());
         while (!check.passes()) {
             if (System.nanoTime() > deadline) {
-                throw new LoadException("gave up after " + plan.timeoutSeconds() + " s of waiting until " + what);
+                throw new LoadException("timed out after " + plan.timeoutSeconds() + " s waiting until " + what);
             }
             Thread.sleep(POLL_MILLIS);
         }
@@ -316,8 +316,8 @@ final class LoadRun {
         } catch (TimeoutException e) {
             Observations seen = fleet.ask(Function.identity());
             throw new LoadException(
-                    "gave up after " + plan.timeoutSeconds() + " s of waiting until " + what + ": the agents hold "
-                            + seen.held() + " tasks, " + seen.running() + " of them run, " + seen.ready()
+                    "timed out after " + plan.timeoutSeconds() + " s waiting until " + what + ": the agents have "
+                            + seen.held() + " tasks, " + seen.running() + " running; " + seen.ready()
                             + " agents have a session",
                     e);
         }
@@ -384,7 +384,7 @@ final class LoadRun {
         progress.flush();
     }
 
-    /** A stretch of the run that is timed. */
+    /** A timed phase of the run. */
     private final class Phase {
         private final String name;
         private final int units;
@@ -423,7 +423,7 @@ final class LoadRun {
         }
     }
 
-    /** Reads through the API all the time that services change, as users do who look what becomes of them. */
+    /** Polls the API while services change, like a user who watches their progress. */
     private final class Probe implements AutoCloseable {
         private final DockerApi api;
         private final Map<String, Latencies> into;
@@ -457,7 +457,7 @@ final class LoadRun {
                     }
                 }
             } catch (LoadException e) {
-                say("a reader of the API failed: " + e.getMessage());
+                say("background API request failed: " + e.getMessage());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

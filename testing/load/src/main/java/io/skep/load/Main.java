@@ -26,12 +26,11 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The entry point of {@code load}. Exit codes: 0 done, 1 it could not be done, 2 it was called in a wrong way. */
+/** The entry point of {@code load}. Exit codes: 0 for success, 1 for failure, 2 for a usage error. */
 @Command(
         name = "load",
-        description =
-                "Joins agents that run nothing to a swarm of Skep or of Docker, lets services run on them, and"
-                        + " reports what that costs the managers. With `load table FILE...`: prints earlier results side by side.",
+        description = "Joins simulated agents to a Skep or Docker swarm, deploys services to them, and reports the"
+                + " load on the managers. `load table FILE...` prints earlier results side by side.",
         mixinStandardHelpOptions = true,
         sortOptions = false)
 public final class Main implements Callable<Integer> {
@@ -44,10 +43,10 @@ public final class Main implements Callable<Integer> {
             names = "--manager",
             required = true,
             paramLabel = "HOST:PORT",
-            description = "Where agents join; given several times, agents go there by turns.")
+            description = "Manager address to join; repeat to spread the agents round-robin.")
     private List<String> managers = List.of();
 
-    @Option(names = "--token", required = true, description = "Join token of workers.")
+    @Option(names = "--token", required = true, description = "Worker join token.")
     private String token = "";
 
     @Option(
@@ -59,111 +58,111 @@ public final class Main implements Callable<Integer> {
 
     @Option(
             names = "--api-certificates",
-            paramLabel = "FOLDER",
-            description = "Folder with ca.pem, cert.pem and key.pem for an API over TLS.")
+            paramLabel = "DIRECTORY",
+            description = "Directory with ca.pem, cert.pem and key.pem for a TLS API.")
     private @Nullable Path apiCertificates;
 
-    @Option(names = "--agents", required = true, paramLabel = "N", description = "How many agents join.")
+    @Option(names = "--agents", required = true, paramLabel = "N", description = "Number of agents.")
     private int agents;
 
     @Option(
             names = "--agents-first",
             defaultValue = "0",
             paramLabel = "N",
-            description = "How many of them join before the others and are measured apart from them, because a manager"
-                    + " that has just started has yet to compile what it runs (${DEFAULT-VALUE}).")
+            description = "Number of agents that join first and are measured separately, while the manager's JIT"
+                    + " compiler warms up (default: ${DEFAULT-VALUE}).")
     private int agentsFirst;
 
-    @Option(names = "--tasks", required = true, paramLabel = "R", description = "How many tasks the services have.")
+    @Option(names = "--tasks", required = true, paramLabel = "R", description = "Total number of tasks.")
     private int tasks;
 
     @Option(
             names = "--services",
             paramLabel = "S",
             defaultValue = "10",
-            description = "Over how many services the tasks are spread (${DEFAULT-VALUE}).")
+            description = "Number of services to spread the tasks over (default: ${DEFAULT-VALUE}).")
     private int services;
 
     @Option(
             names = "--steps",
             split = ",",
             defaultValue = "create,scale,update,remove",
-            description = "What is done once all have joined, in this order (${DEFAULT-VALUE}).")
+            description = "Steps to run, in order, after all agents have joined (default: ${DEFAULT-VALUE}).")
     private List<String> steps = List.of();
 
     @Option(
             names = "--join-parallel",
             paramLabel = "N",
             defaultValue = "20",
-            description = "How many agents join at a time (${DEFAULT-VALUE}).")
+            description = "Number of agents that join concurrently (default: ${DEFAULT-VALUE}).")
     private int joinParallel;
 
     @Option(
             names = "--prepare-millis",
             paramLabel = "MS",
             defaultValue = "200",
-            description = "How long an agent takes to make a container, on average (${DEFAULT-VALUE}).")
+            description = "Mean time to create a container (default: ${DEFAULT-VALUE}).")
     private int prepareMillis;
 
     @Option(
             names = "--start-millis",
             paramLabel = "MS",
             defaultValue = "300",
-            description = "… to start it (${DEFAULT-VALUE}).")
+            description = "Mean time to start a container (default: ${DEFAULT-VALUE}).")
     private int startMillis;
 
     @Option(
             names = "--stop-millis",
             paramLabel = "MS",
             defaultValue = "100",
-            description = "… to stop it (${DEFAULT-VALUE}).")
+            description = "Mean time to stop a container (default: ${DEFAULT-VALUE}).")
     private int stopMillis;
 
     @Option(
             names = "--statuses-per-call",
             paramLabel = "N",
             defaultValue = "1",
-            description = "How many states an agent reports in one call: 1 as a Docker Engine, 100 as an agent of"
-                    + " Skep (${DEFAULT-VALUE}).")
+            description = "Task statuses per call: 1 like Docker Engine, 100 like Skep's agent"
+                    + " (default: ${DEFAULT-VALUE}).")
     private int statusesPerCall;
 
     @Option(
             names = "--idle-seconds",
             paramLabel = "S",
             defaultValue = "0",
-            description = "Measures the managers for so long while nothing happens, after the joins and while the"
-                    + " tasks run (${DEFAULT-VALUE}).")
+            description = "Time to measure the idle managers, after the joins and again with all tasks running"
+                    + " (default: ${DEFAULT-VALUE}).")
     private int idleSeconds;
 
     @Option(
             names = "--timeout-seconds",
             paramLabel = "S",
             defaultValue = "600",
-            description = "After which a step has failed (${DEFAULT-VALUE}).")
+            description = "Timeout for each step (default: ${DEFAULT-VALUE}).")
     private int timeoutSeconds;
 
     @Option(
             names = "--manager-pid",
             split = ",",
             paramLabel = "PID",
-            description = "Processes of the managers on this machine, whose CPU time and memory are measured.")
+            description = "Process IDs of local managers whose CPU time and memory are measured.")
     private List<Long> managerPids = new ArrayList<>();
 
     @Option(
             names = "--manager-log",
             split = ",",
-            paramLabel = "FOLDER",
-            description = "Folders of the managers' logs, such as DATA-ROOT/swarm/raft, whose growth is measured.")
+            paramLabel = "DIRECTORY",
+            description = "Raft log directories whose growth is measured, such as DATA-ROOT/swarm/raft.")
     private List<Path> managerLogs = new ArrayList<>();
 
     @Option(
             names = "--seed",
             paramLabel = "N",
             defaultValue = "1",
-            description = "Of all that is drawn by lot but the keys (${DEFAULT-VALUE}).")
+            description = "Random seed for everything except keys (default: ${DEFAULT-VALUE}).")
     private long seed;
 
-    @Option(names = "--label", defaultValue = "", description = "Name of the managers in the report.")
+    @Option(names = "--label", defaultValue = "", description = "Label for this run in the report.")
     private String label = "";
 
     @Option(
@@ -217,7 +216,7 @@ public final class Main implements Callable<Integer> {
                 Files.writeString(
                         json, JSON.toJson(result) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             } catch (IOException e) {
-                throw new LoadException("the result cannot be written to " + json + ": " + e.getMessage(), e);
+                throw new LoadException("failed to write the result to " + json + ": " + e.getMessage(), e);
             }
         }
         out.print(ResultTable.of(List.of(result)));
@@ -238,10 +237,10 @@ public final class Main implements Callable<Integer> {
         atLeast("--idle-seconds", idleSeconds, 0);
         atLeast("--timeout-seconds", timeoutSeconds, 1);
         if (agentsFirst >= agents) {
-            throw wrong("--agents-first is " + agentsFirst + ", but must be less than the " + agents + " of --agents");
+            throw wrong("invalid --agents-first " + agentsFirst + ": expected less than --agents (" + agents + ")");
         }
         if (services > tasks) {
-            throw wrong("--services is " + services + ", more than the " + tasks + " of --tasks: each needs a task");
+            throw wrong("invalid --services " + services + ": expected at most --tasks (" + tasks + ")");
         }
         try {
             List<InetSocketAddress> addresses =
@@ -274,13 +273,13 @@ public final class Main implements Callable<Integer> {
             return LoadRun.Step.valueOf(name.strip().toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "there is no step '" + name + "'; steps are create, scale, update and remove", e);
+                    "invalid step \"" + name + "\": expected create, scale, update or remove", e);
         }
     }
 
     private void atLeast(String option, int value, int least) {
         if (value < least) {
-            throw wrong(option + " is " + value + ", but must be at least " + least);
+            throw wrong("invalid " + option + " " + value + ": expected at least " + least);
         }
     }
 
@@ -291,13 +290,13 @@ public final class Main implements Callable<Integer> {
     /** Prints results of earlier runs side by side. */
     @Command(
             name = "load table",
-            description = "Prints results that --json has written as one table in Markdown.",
+            description = "Prints results written by --json as one Markdown table.",
             mixinStandardHelpOptions = true)
     static final class Table implements Callable<Integer> {
         @Spec
         private CommandSpec spec = CommandSpec.create();
 
-        @Parameters(arity = "1..*", paramLabel = "FILE", description = "Files with one result in each line.")
+        @Parameters(arity = "1..*", paramLabel = "FILE", description = "Files with one JSON result per line.")
         private List<Path> files = List.of();
 
         @Override
@@ -311,7 +310,7 @@ public final class Main implements Callable<Integer> {
                         }
                     }
                 } catch (IOException e) {
-                    throw new LoadException("the results in " + file + " cannot be read: " + e.getMessage(), e);
+                    throw new LoadException("failed to read results from " + file + ": " + e.getMessage(), e);
                 }
             }
             spec.commandLine().getOut().print(ResultTable.of(results));

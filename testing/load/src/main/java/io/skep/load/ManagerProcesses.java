@@ -16,8 +16,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What the kernel tells of the processes of the managers: CPU time, memory, and the size of the folders where their
- * logs are. Children count for nothing: containerd is not the manager.
+ * Reads the CPU time and memory of the manager processes and the size of their Raft log directories. Child processes,
+ * such as containerd, are excluded.
  */
 final class ManagerProcesses {
     private static final int BLOCK_BYTES = 1 << 16;
@@ -25,11 +25,11 @@ final class ManagerProcesses {
     private static final Pattern TOTAL = Pattern.compile("(?m)^Total\\s+\\d+\\s+(\\d+)");
 
     /**
-     * Memory of all managers.
+     * The total memory of all managers.
      *
-     * @param anonymousBytes what the kernel cannot take back
-     * @param proportionalBytes with the share of pages that others use as well
-     * @param heapBytes used heap after a collection, for managers on a JVM; 0 where there is none
+     * @param anonymousBytes anonymous resident memory, which the kernel cannot reclaim
+     * @param proportionalBytes the proportional set size (PSS)
+     * @param heapBytes the live heap after a garbage collection for managers on a JVM, otherwise 0
      */
     record Memory(long anonymousBytes, long proportionalBytes, long heapBytes) {}
 
@@ -47,7 +47,7 @@ final class ManagerProcesses {
         cpuSeconds();
         for (Path folder : folders) {
             if (!Files.isDirectory(folder)) {
-                throw new LoadException("the folder " + folder + " does not exist");
+                throw new LoadException("directory " + folder + " does not exist");
             }
         }
     }
@@ -168,7 +168,7 @@ final class ManagerProcesses {
                     }
                 });
             } catch (IOException e) {
-                throw new LoadException("the folder " + folder + " cannot be read: " + e.getMessage(), e);
+                throw new LoadException("failed to read directory " + folder + ": " + e.getMessage(), e);
             }
         }
         return sum[0];
@@ -178,7 +178,7 @@ final class ManagerProcesses {
         try {
             return Files.readString(Path.of("/proc", Long.toString(pid), file));
         } catch (IOException e) {
-            throw new LoadException("no process " + pid + " can be looked at: " + e.getMessage(), e);
+            throw new LoadException("failed to inspect process " + pid + ": " + e.getMessage(), e);
         }
     }
 }

@@ -8,10 +8,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/**
- * What all agents together know: which tasks they have, which of them run, and how long that took. Belongs to one
- * thread, that of the agents.
- */
+/** Aggregates the task counts and latencies of all agents. Confined to the agents' event loop. */
 final class Observations {
     private record Milestone(BooleanSupplier reached, CompletableFuture<Void> future) {}
 

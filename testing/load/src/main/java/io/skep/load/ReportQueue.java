@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The statuses of one agent that wait to be reported: only the newest of a task waits, as with a stock engine. Bounded
- * by the number of tasks.
+ * One agent's unsent task statuses. Like Docker Engine, it keeps only the newest per task, so it is bounded by the
+ * number of tasks.
  */
 final class ReportQueue {
     private final Map<String, TaskStatus> waiting = new LinkedHashMap<>();

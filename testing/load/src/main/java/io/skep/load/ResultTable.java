@@ -6,16 +6,13 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Results side by side: a line for each figure, a column for each run, in Markdown. Lines without a figure are left
- * out.
- */
+/** Formats results as a Markdown table with one row per metric and one column per run. Empty rows are omitted. */
 final class ResultTable {
     /**
-     * A figure.
+     * A metric.
      *
-     * @param path names from the outermost object to the number
-     * @param scale by which the number is multiplied
+     * @param path the JSON keys that lead to its value
+     * @param scale the factor applied to the value
      */
     private record Row(String title, List<String> path, double scale, int decimals) {}
 

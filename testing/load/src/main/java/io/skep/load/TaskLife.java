@@ -3,13 +3,13 @@ package io.skep.load;
 import io.skep.wire.TaskState;
 
 /**
- * What an agent does next with a task, as a stock engine does it: one state after the other up to the desired one, a
- * stop when that is wished.
+ * Computes a task's next state transition like Docker Engine: one state at a time up to the desired state, or a
+ * shutdown if requested.
  */
 final class TaskLife {
     private TaskLife() {}
 
-    /** What takes time on a real machine before a state is reached. */
+    /** The operation that takes time on a real host before a state is reached. */
     enum Work {
         NONE,
         /** Fetching the image and making the container. */
@@ -19,11 +19,11 @@ final class TaskLife {
     }
 
     /**
-     * One step.
+     * One state transition.
      *
-     * @param work to be done first
-     * @param next the state that is reached and reported then
-     * @param message that a stock engine reports with it
+     * @param work the operation that precedes it
+     * @param next the state that is then reached and reported
+     * @param message the status message that Docker Engine reports with it
      */
     record Step(Work work, TaskState next, String message) {}
 

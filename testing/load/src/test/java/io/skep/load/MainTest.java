@@ -38,14 +38,14 @@ class MainTest {
     @Test
     void tellsInOneLineWhatIsWrong() {
         assertThat(run().err()).contains("'--manager=HOST:PORT'").contains("see: load --help");
-        assertThat(runWith("--manager=127.0.0.1:x").err()).startsWith("load: 'x' in '127.0.0.1:x' is no port");
+        assertThat(runWith("--manager=127.0.0.1:x").err()).startsWith("load: invalid port \"x\" in \"127.0.0.1:x\"");
         assertThat(runWith("--token=secret").err())
                 .startsWith("load: not a join token")
                 .doesNotContain("secret");
         assertThat(runWith("--api=http://x").err()).contains("unix:///PATH or tcp://HOST:PORT");
-        assertThat(runWith("--steps=create,fly").err()).contains("there is no step 'fly'");
-        assertThat(runWith("--services=21").err()).contains("more than the 20 of --tasks");
-        assertThat(runWith("--idle-seconds=-1").err()).contains("--idle-seconds is -1, but must be at least 0");
+        assertThat(runWith("--steps=create,fly").err()).contains("invalid step \"fly\"");
+        assertThat(runWith("--services=21").err()).contains("expected at most --tasks (20)");
+        assertThat(runWith("--idle-seconds=-1").err()).contains("invalid --idle-seconds -1: expected at least 0");
         assertThat(runWith("--seed=x").err()).contains("--seed");
         assertThat(runWith("--steps=create,fly").code()).isEqualTo(2);
     }
@@ -55,7 +55,7 @@ class MainTest {
         Outcome outcome = runWith("--api=unix://" + folder.resolve("socket"));
 
         assertThat(outcome.code()).isEqualTo(1);
-        assertThat(outcome.err()).contains("load: the API at unix://" + folder + "/socket cannot be reached");
+        assertThat(outcome.err()).contains("load: failed to reach the API at unix://" + folder + "/socket:");
     }
 
     @Test
@@ -76,6 +76,6 @@ class MainTest {
                         "|---|---|---|",
                         "| idle with all workers, % of a core | 1.00, 0.50 | – |",
                         "| tasks/s until all run | 1,235 | 10 |");
-        assertThat(run("table", folder.resolve("none").toString()).err()).contains("cannot be read");
+        assertThat(run("table", folder.resolve("none").toString()).err()).contains("failed to read results");
     }
 }

@@ -19,10 +19,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the caller of the API may give a command: decided by the manager that was asked, and again by the leader on
- * the state that the command changes.
+ * Decides whether an API caller may run a command. It is checked on the receiving manager and again on the leader,
+ * against the state that the command changes.
  *
- * <p>A command that is not named here is for administrators.
+ * <p>Any command that is not listed here requires the admin role.
  */
 public final class CommandRules {
     private final ClusterState state;
@@ -30,10 +30,10 @@ public final class CommandRules {
     private final ServiceLimits limits;
 
     /**
-     * Why a command is refused.
+     * The reason why a command is denied.
      *
-     * @param hidden whether the caller may not even know of the object
-     * @param text for the caller
+     * @param hidden whether the object's existence must be hidden from the caller
+     * @param text the message for the caller
      */
     public record Refusal(boolean hidden, String text) {}
 
@@ -98,7 +98,7 @@ public final class CommandRules {
                         command.getRemoveNetwork().getNetworkId(),
                         network -> network.getSpec().getAnnotations());
             case UPDATE_REGISTRY -> registry(command.getUpdateRegistry());
-            default -> refused("this is for administrators");
+            default -> refused("it requires the admin role");
         };
     }
 
@@ -112,14 +112,14 @@ public final class CommandRules {
             case SETTINGS, CHANGE_NOT_SET -> List.of();
         };
         if (ids.isEmpty()) {
-            return refused("this is for administrators");
+            return refused("it requires the admin role");
         }
         return ids.stream()
                 .map(RegistryNames::repository)
                 .filter(repository -> rights.overRepository(repository).getNumber() < Role.OPERATOR_VALUE)
                 .findFirst()
-                .map(repository -> refused("the repository " + repository
-                        + " is outside of what you operate; those of the stack shop begin with shop/"))
+                .map(repository -> refused("repository " + repository
+                        + " is outside your operator scope; name it STACK/NAME after one of your stacks"))
                 .orElse(null);
     }
 
@@ -128,14 +128,17 @@ public final class CommandRules {
     }
 
     private Refusal refused(String reason) {
-        return new Refusal(false, rights.who() + " may not do this: " + reason);
+        return new Refusal(false, "access denied: " + rights.who() + " may not perform this operation: " + reason);
     }
 
     private @Nullable Refusal limited(String what, Annotations annotations, @Nullable String reason) {
         return reason == null
                 ? null
                 : new Refusal(
-                        false, rights.who() + " may not make " + what + " " + annotations.getName() + " so: " + reason);
+                        false,
+                        "access denied: " + rights.who() + " may not "
+                                + (what.equals("service") ? "deploy " : "create ") + what + " " + annotations.getName()
+                                + ": " + reason);
     }
 
     private @Nullable Refusal create(ServiceSpec spec) {
@@ -172,17 +175,20 @@ public final class CommandRules {
         String name = annotations.getName();
         String stack = Stacks.of(annotations);
         if (rights.over(annotations).getNumber() < Role.OPERATOR_VALUE) {
-            return refused(what + " " + name + " is outside of what you operate; objects are known by their labels,"
+            return refused(what + " " + name + " is outside your operator scope; scopes match labels, so add one"
                     + " such as --label " + Rights.STACK_LABEL + "=STACK");
         }
         if (!stack.isEmpty() && !Stacks.isOwn(rights, stack)) {
-            return refused("the stack " + stack + " is not one that you operate");
+            return refused("you are not an operator of stack " + stack
+                    + "; use one of your stacks, or ask an administrator" + " for the operator role on it");
         }
         if (!stack.isEmpty() && !Stacks.isNameIn(stack, name)) {
-            return refused("the name of " + what + " " + name + " must begin with that of its stack: " + stack + "_");
+            return refused("the name of " + what + " " + name + " must start with its stack's prefix " + stack + "_");
         }
         String owner = Stacks.ofOthers(state, rights, name);
-        return owner == null ? null : refused("the name of " + what + " " + name + " is one of another stack");
+        return owner == null
+                ? null
+                : refused("the name of " + what + " " + name + " has the prefix of another stack; choose another name");
     }
 
     private <T extends Message> @Nullable Refusal existing(
@@ -194,8 +200,8 @@ public final class CommandRules {
         }
         return role.getNumber() >= Role.OPERATOR_VALUE
                 ? null
-                : refused("you may only look at " + kind + " "
-                        + annotations.apply(object).getName());
+                : refused("you have read-only access to " + kind + " "
+                        + annotations.apply(object).getName() + "; an administrator can grant the operator role");
     }
 
     /** Returns why an object may not be changed so, or null: it must be the caller's before and after. */
@@ -211,6 +217,7 @@ public final class CommandRules {
         boolean mayMove = Stacks.of(next).isEmpty() || Stacks.isOwn(rights, Stacks.of(next));
         return rights.over(next).getNumber() >= Role.OPERATOR_VALUE && (!movesStack || mayMove)
                 ? null
-                : refused("with these labels " + kind + " " + next.getName() + " would be outside of what you operate");
+                : refused("these labels would move " + kind + " " + next.getName() + " outside your operator scope;"
+                        + " keep its stack and scope labels");
     }
 }

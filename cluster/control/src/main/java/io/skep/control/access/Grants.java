@@ -50,7 +50,7 @@ public final class Grants {
         String name = grant.substring(colon + 1);
         require(
                 KINDS.contains(kind) && !name.isEmpty(),
-                "give " + Rights.ENVIRONMENT + ", or KIND:NAME with one of " + String.join(", ", KINDS));
+                "expected " + Rights.ENVIRONMENT + ", or KIND:NAME where KIND is one of " + String.join(", ", KINDS));
         switch (kind) {
             case "capability" -> {
                 name = Capabilities.canonical(name);

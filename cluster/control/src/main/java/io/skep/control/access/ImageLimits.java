@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which images of the cluster registry an operator may use. Nodes pull as root, so whoever can name an image in a
- * service can read its files.
+ * Restricts which images in the cluster registry an operator may use. Nodes pull as root, so anyone who can name an
+ * image in a service can read its files.
  */
 public final class ImageLimits {
     /** Engines look up an untagged hexadecimal name as the prefix of an image id. */
@@ -20,7 +20,7 @@ public final class ImageLimits {
     private final Registry registry;
     private final Rights rights;
 
-    /** An image name in its parts; those that are absent are empty. */
+    /** The components of an image reference; absent ones are empty. */
     private record Name(String address, String repository, String tag, String digest) {
         static Name of(String image) {
             int at = image.indexOf('@');
@@ -71,7 +71,7 @@ public final class ImageLimits {
         // An id does not say whose image it is, so it takes a role over all repositories.
         return current.contains(image) || mayRead("") || rights.allowsMatching("image", image)
                 ? null
-                : "the image id " + image + " may belong to another stack: use a name with a tag"
+                : "image ID " + image + " may belong to another stack (use a name with a tag)"
                         + Grants.hint("image", image);
     }
 
@@ -84,7 +84,7 @@ public final class ImageLimits {
                         || isPullThrough(repository)
                         || rights.allowsMatching("image", repository)
                 ? null
-                : "the repository " + repository + " of the cluster registry does not belong to one of your stacks"
+                : "repository " + repository + " in the cluster registry does not belong to one of your stacks"
                         + Grants.hint("image", repository);
     }
 

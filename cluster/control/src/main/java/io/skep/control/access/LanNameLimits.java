@@ -13,11 +13,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which names in the LAN's DNS an operator's service may take.
+ * Restricts which LAN DNS names an operator's service may use.
  *
- * <p>A name from the label always needs a grant. A service with a published port also gets names that are derived from
- * its own (see {@code LanDirectory}); these need one only where they would take over a name that leads to a service of
- * somebody else.
+ * <p>A name from the label always requires a grant. A service with a published port also gets names derived from its
+ * own (see {@code LanDirectory}); these require a grant only if they would take over a name that resolves to another
+ * owner's service.
  */
 final class LanNameLimits {
     /** Label of a service, or of its containers, with the names by which it is found. */
@@ -55,8 +55,8 @@ final class LanNameLimits {
         return split(label).stream()
                 .filter(name -> !rights.allows("name", name))
                 .findFirst()
-                .map(name -> "it asks for the name " + name + " in the network around the cluster: leave the label "
-                        + LABEL + " out" + Grants.hint("name", name))
+                .map(name ->
+                        "it requests the LAN DNS name " + name + " with the label " + LABEL + Grants.hint("name", name))
                 .orElse(null);
     }
 
@@ -71,8 +71,8 @@ final class LanNameLimits {
         return derived(spec).stream()
                 .filter(name -> !had.contains(name) && !rights.allows("name", name) && takesOver(spec, name))
                 .findFirst()
-                .map(name -> "it would take over the name " + name + " in the LAN's DNS from another service: publish"
-                        + " no port" + Grants.hint("name", name))
+                .map(name -> "publishing a port would take over the LAN DNS name " + name + " from another service"
+                        + Grants.hint("name", name))
                 .orElse(null);
     }
 

@@ -6,7 +6,7 @@ import io.skep.wire.NetworkSpec;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What an operator may ask of a network: an overlay of its own, and none of the boards' links. */
+/** Restricts operators to isolated overlay networks, without access to host interfaces. */
 final class NetworkLimits {
     private static final Set<String> PARTS =
             Set.of("annotations", "driver_config", "ipv6_enabled", "internal", "ipam", "attachable");
@@ -19,22 +19,22 @@ final class NetworkLimits {
     static @Nullable String refusal(NetworkSpec spec) {
         for (FieldDescriptor field : spec.getAllFields().keySet()) {
             if (!PARTS.contains(field.getName())) {
-                return "it asks for " + field.getName() + ": leave it out";
+                return "it sets " + field.getName() + ", which requires the admin role; remove the setting";
             }
         }
         Driver driver = spec.getDriverConfig();
         if (!driver.getName().isEmpty() && !driver.getName().equals("overlay")) {
-            return "its driver " + driver.getName() + " reaches the boards' own networks: use overlay";
+            return "driver " + driver.getName() + " gives access to the hosts' networks; use the overlay driver";
         }
         for (String option : driver.getOptionsMap().keySet()) {
             if (!OPTIONS.contains(option)) {
-                return "it has the option " + option + ": leave it out";
+                return "driver option " + option + " requires the admin role; remove the option";
             }
         }
         Driver addresses = spec.getIpam().getDriver();
         return addresses.getOptionsMap().isEmpty()
                         && (addresses.getName().isEmpty() || addresses.getName().equals("default"))
                 ? null
-                : "it has a way of its own to give out addresses: leave that out";
+                : "a custom IPAM driver or IPAM options require the admin role; remove them";
     }
 }

@@ -1,6 +1,6 @@
 package io.skep.control.access;
 
-/** What images are called in the cluster's registry: {@code shop/web:1}, {@code shop/web@sha256:…}. */
+/** Builds and splits image names in the cluster registry: {@code shop/web:1}, {@code shop/web@sha256:…}. */
 public final class RegistryNames {
     private RegistryNames() {}
 

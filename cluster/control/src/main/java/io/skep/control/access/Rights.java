@@ -22,10 +22,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one caller of the API may do, as the rules say.
+ * The permissions of one API caller under the cluster's access rules.
  *
- * <p>An object is in a rule's scope when its stack, or one of its labels, is. Its stack is what the label of
- * {@code docker stack deploy} says, and no name: {@code shop_eu_key} may be of the stack {@code shop} or of
+ * <p>An object is in a rule's scope if its stack or one of its labels is. The stack comes from the label set by
+ * {@code docker stack deploy}, never from the name: {@code shop_eu_key} could belong to {@code shop} or to
  * {@code shop_eu}.
  */
 public final class Rights {
@@ -60,7 +60,7 @@ public final class Rights {
 
     /** Returns what a caller may do under the given rules. */
     public static Rights of(Access access, ApiCaller caller) {
-        String who = caller.getName().isEmpty() ? "a caller without a certificate that names one" : caller.getName();
+        String who = caller.getName().isEmpty() ? "an anonymous client" : caller.getName();
         boolean revoked = !caller.getFingerprint().isEmpty()
                 && access.getRevokedList().stream()
                         .anyMatch(certificate -> certificate.getFingerprint().equals(caller.getFingerprint()));

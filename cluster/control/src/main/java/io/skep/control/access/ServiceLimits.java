@@ -30,10 +30,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the service of an operator may ask of the boards: nothing that leads out of its container.
+ * Restricts an operator's service spec to settings that cannot escape the container.
  *
- * <p>Each part of a specification must be known here, so that what a later version can do is refused until somebody
- * thought about it. Reasons name what is asked for and the way out.
+ * <p>Spec fields are allowlisted, so a field added in a later version is denied until it has been reviewed. Each denial
+ * names the setting and the fix.
  */
 final class ServiceLimits {
     private static final Set<String> SERVICE_PARTS = Set.of(
@@ -83,14 +83,14 @@ final class ServiceLimits {
     private static final Set<String> PRIVILEGE_PARTS =
             Set.of("credential_spec", "selinux_context", "seccomp", "apparmor", "no_new_privileges");
     private static final Map<String, String> WORDS = Map.of(
-            "attachment", "a place for a container of an engine",
-            "generic", "a plugin",
-            "resource_references", "resources of others");
+            "attachment", "a network attachment runtime",
+            "generic", "a plugin runtime",
+            "resource_references", "resource references");
 
     /** Drivers that keep logs on the node; the others send them wherever they are told. */
     private static final Set<String> LOG_DRIVERS = Set.of("", "json-file", "local", "journald", "none");
 
-    /** What may be said to the driver that a board has by itself, which can be one of those others. */
+    /** Options that are safe for a node's default log driver, which may be a remote one. */
     private static final Set<String> LOG_OPTIONS = Set.of(
             "max-size",
             "max-file",
@@ -178,7 +178,7 @@ final class ServiceLimits {
                 each(container.getSysctlsMap().keySet().stream().sorted().toList(), this::sysctl),
                 privileges(container.getPrivileges()),
                 container.getOomScoreAdj() < 0
-                        ? "it asks to be spared when memory runs out (oom-score-adj below 0)"
+                        ? "it sets a negative --oom-score-adj, which requires the admin role; use 0 or higher"
                         : null,
                 each(container.getSecretsList(), this::secret),
                 each(container.getConfigsList(), this::config),
@@ -214,10 +214,13 @@ final class ServiceLimits {
     private static @Nullable String unknown(Message message, Set<String> known) {
         for (FieldDescriptor field : message.getAllFields().keySet()) {
             if (!known.contains(field.getName())) {
-                return "it asks for " + WORDS.getOrDefault(field.getName(), field.getName());
+                return "it uses " + WORDS.getOrDefault(field.getName(), field.getName())
+                        + ", which only administrators may use";
             }
         }
-        return message.getUnknownFields().asMap().isEmpty() ? null : "it asks for what this version does not know";
+        return message.getUnknownFields().asMap().isEmpty()
+                ? null
+                : "it uses a field that this Skep version does not support; remove the field, or upgrade Skep";
     }
 
     /** Adding a default capability, as after {@code cap_drop: [ALL]}, gives nothing that a container does not have. */
@@ -226,7 +229,7 @@ final class ServiceLimits {
                         || rights.allows("capability", name)
                         || rights.allows("capability", Capabilities.ALL)
                 ? null
-                : "it asks for the capability " + name + ": leave it out" + Grants.hint("capability", name);
+                : "it adds the capability " + name + Grants.hint("capability", name);
     }
 
     private @Nullable String sysctl(String name) {
@@ -242,7 +245,8 @@ final class ServiceLimits {
                 && privileges.getApparmor().equals(Privileges.AppArmorOpts.getDefaultInstance());
         return plain
                 ? unknown(privileges, PRIVILEGE_PARTS)
-                : "it changes how its container is confined (seccomp, AppArmor, SELinux, credentials): leave that out";
+                : "it sets seccomp, AppArmor, SELinux or credential spec options, which require the admin role;"
+                        + " remove them";
     }
 
     private @Nullable String secret(SecretReference reference) {
@@ -250,7 +254,7 @@ final class ServiceLimits {
         Annotations annotations = secret == null ? null : secret.getSpec().getAnnotations();
         return annotations != null && isUsable(annotations, "secret")
                 ? null
-                : "the secret " + reference.getSecretName() + " is not one of its stack"
+                : "secret " + reference.getSecretName() + " does not belong to one of your stacks"
                         + Grants.hint("secret", reference.getSecretName());
     }
 
@@ -259,7 +263,7 @@ final class ServiceLimits {
         Annotations annotations = config == null ? null : config.getSpec().getAnnotations();
         return annotations != null && isUsable(annotations, "config")
                 ? null
-                : "the config " + reference.getConfigName() + " is not one of its stack"
+                : "config " + reference.getConfigName() + " does not belong to one of your stacks"
                         + Grants.hint("config", reference.getConfigName());
     }
 
@@ -278,7 +282,7 @@ final class ServiceLimits {
                     : resource.getDiscreteResourceSpec().getKind();
             return rights.allows("device", kind)
                     ? null
-                    : "it asks for the device " + kind + ": leave it out" + Grants.hint("device", kind);
+                    : "it requests the device (generic resource) " + kind + Grants.hint("device", kind);
         });
     }
 
@@ -286,29 +290,31 @@ final class ServiceLimits {
         String name = driver.getName();
         for (String option : driver.getOptionsMap().keySet()) {
             if (name.isEmpty() && !LOG_OPTIONS.contains(option)) {
-                return "it has the log option " + option + " without a log driver: name one, or leave the option out";
+                return "it sets the log option " + option
+                        + " without a log driver; add --log-driver, or remove the option";
             }
         }
         return LOG_DRIVERS.contains(name) || rights.allows("log-driver", name)
                 ? null
-                : "its logs go to " + name + ": leave them on the board" + Grants.hint("log-driver", name);
+                : "it uses the log driver " + name + ", which can send logs off the node"
+                        + Grants.hint("log-driver", name);
     }
 
     private @Nullable String network(NetworkAttachmentConfig attachment) {
         Network byId = state.networks().get(attachment.getTarget());
         Network network = byId == null ? state.networks().byName(attachment.getTarget()) : byId;
         if (network == null) {
-            return "the network " + attachment.getTarget() + " is not one of its stack";
+            return "network " + attachment.getTarget() + " does not belong to one of your stacks";
         }
         if (!attachment.getDriverAttachmentOptsMap().isEmpty()) {
-            return "it has options of its own for a network: leave them out";
+            return "it sets driver options on a network attachment, which requires the admin role; remove them";
         }
         Annotations annotations = network.getSpec().getAnnotations();
         // Those of the nodes themselves are nobody's, so a role over everything is none over them.
         boolean own = !Stacks.isOfNodes(network) && rights.over(annotations).getNumber() >= Role.OPERATOR_VALUE;
         return own || rights.allowsNetwork(network)
                 ? null
-                : "the network " + shownName(network, attachment.getTarget()) + " is not one of its stack"
+                : "network " + shownName(network, attachment.getTarget()) + " does not belong to one of your stacks"
                         + Grants.hint("network", shownName(network, attachment.getTarget()));
     }
 
@@ -324,8 +330,8 @@ final class ServiceLimits {
         boolean open = number == 0 || (number >= OPEN_PORTS_FROM && !PORTS_OF_NODES.contains(number));
         return open || rights.allows("port", Integer.toString(number))
                 ? null
-                : "it publishes port " + number + ", where boards themselves may listen: take one from "
-                        + OPEN_PORTS_FROM + " on" + Grants.hint("port", Integer.toString(number));
+                : "it publishes port " + number + ", which is reserved for the hosts (use another port, "
+                        + OPEN_PORTS_FROM + " or higher)" + Grants.hint("port", Integer.toString(number));
     }
 
     /** Returns the parts of specifications that are known here, for a test that goes through all there are. */

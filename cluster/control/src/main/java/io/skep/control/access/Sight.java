@@ -25,11 +25,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as one caller may see it: what is hidden is not in the state, so no list, search, name or error can tell
- * of it.
+ * Filters the cluster state for one caller. Hidden objects are absent from the state, so no list, search, name lookup
+ * or error can reveal them.
  *
- * <p>Beside what is in the caller's scope there are the nodes that run its tasks and the networks that these are in, as
- * clients ask for their names.
+ * <p>Besides the objects in its scope, a caller sees the nodes that run its tasks and the networks that they are
+ * attached to, because clients look up their names.
  */
 public final class Sight implements ClusterState.View {
     private final ClusterState whole;

@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Whose a name is: those of a stack begin with its own, as {@code docker stack deploy} makes them. */
+/** Determines which stack owns a name. As with {@code docker stack deploy}, names start with their stack's name. */
 final class Stacks {
     private static final String PREDEFINED_LABEL = "com.docker.swarm.predefined";
 

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Which ulimits an operator may set: those that cannot give a container more than it has by default. */
+/** Restricts operators to ulimits that cannot give a container more than the defaults. */
 final class Ulimits {
     /** Unlimited by default, or only a bound on the process's own memory. */
     private static final List<String> UNRESTRICTED =

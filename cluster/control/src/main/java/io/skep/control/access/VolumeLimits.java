@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What an operator's service may mount: the volumes of its stack, and whatever else was granted. */
+/** Restricts an operator's service to its stack's volumes and to explicitly granted mounts. */
 final class VolumeLimits {
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]*");
 
@@ -58,23 +58,24 @@ final class VolumeLimits {
     String refusal(Mount mount, Annotations service) {
         String source = mount.getSource();
         if (mount.getBindOptions().getPropagation() != Mount.BindOptions.Propagation.RPRIVATE) {
-            return "it mounts " + source + " with a propagation other than rprivate, which cannot be granted";
+            return "it mounts " + source + " with a bind propagation other than rprivate, which cannot be granted";
         }
         return switch (mount.getType()) {
             case TMPFS -> null;
             case VOLUME -> volume(mount, service);
             case BIND -> bind(source);
-            default -> "it mounts " + source + ", which is no volume of its stack";
+            default -> "it mounts " + source + " with a type other than volume, bind or tmpfs, which cannot be granted";
         };
     }
 
     private @Nullable String bind(String source) {
         if (!isLiteralPath(source)) {
-            return "it mounts " + source + ", a path with .. or a template, which cannot be granted";
+            return "it bind-mounts " + source
+                    + ", a path with .. or a template, which cannot be granted; use a literal path";
         }
         return rights.allows("mount", source)
                 ? null
-                : "it mounts " + source + " of its board: use a volume" + Grants.hint("mount", source);
+                : "it bind-mounts the host path " + source + " (use a volume instead)" + Grants.hint("mount", source);
     }
 
     private @Nullable String volume(Mount mount, Annotations service) {
@@ -84,11 +85,11 @@ final class VolumeLimits {
             return byDriver;
         }
         if (!mount.getVolumeOptions().getSubpath().isEmpty()) {
-            return "it mounts a part of the volume " + source + ": mount the whole one";
+            return "it mounts a subpath of volume " + source + ", which cannot be granted; mount the whole volume";
         }
         return source.isEmpty() || rights.allows("volume", source) || isOfStack(source, service)
                 ? null
-                : "the volume " + source + " is not one of its stack: those begin with the stack's name and _"
+                : "volume " + source + " does not belong to the service's stack (name it STACK_NAME)"
                         + Grants.hint("volume", source);
     }
 
@@ -117,19 +118,19 @@ final class VolumeLimits {
         if (!name.isEmpty() && !name.equals("local")) {
             return rights.allows("volume-driver", name)
                     ? null
-                    : "its volume " + volume + " uses the driver " + name + Grants.hint("volume-driver", name);
+                    : "volume " + volume + " uses the driver " + name + Grants.hint("volume-driver", name);
         }
         if (driver.getOptionsCount() == 0) {
             return null;
         }
         String share = share(driver.getOptionsMap());
         if (share == null) {
-            return "its volume " + volume + " has a driver or options of its own, by which it can be any folder of the"
-                    + " board: leave them out; only an NFS or CIFS share can be granted, with --allow share:SERVER:/PATH";
+            return "volume " + volume + " sets driver options, which can mount any host directory; remove them;"
+                    + " only an NFS or CIFS share can be granted, with --allow share:SERVER:/PATH";
         }
         return rights.allowsMatching("share", share)
                 ? null
-                : "its volume " + volume + " mounts the share " + share + Grants.hint("share", share);
+                : "volume " + volume + " mounts the share " + share + Grants.hint("share", share);
     }
 
     /** Returns {@code SERVER:/PATH} of the local driver's options, or null unless they name exactly one share. */

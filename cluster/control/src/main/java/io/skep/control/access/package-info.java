@@ -1,4 +1,4 @@
-/** Who may do what through the API: decided from the rules in the state, without input or output. */
+/** Role-based access control for the API, evaluated from the rules in the cluster state without I/O. */
 @NullMarked
 package io.skep.control.access;
 

@@ -1,4 +1,4 @@
-/** Tests of who may do what. */
+/** Tests of access control. */
 @NullMarked
 package io.skep.control.access;
 

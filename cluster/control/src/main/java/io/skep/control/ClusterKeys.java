@@ -1,0 +1,31 @@
+package io.skep.control;
+
+import com.google.protobuf.ByteString;
+import io.skep.certs.CredentialException;
+import io.skep.certs.JoinToken;
+import io.skep.certs.TrustRoot;
+import io.skep.certs.UnlockKey;
+import io.skep.control.CommandException.Code;
+import java.nio.ByteBuffer;
+import java.util.random.RandomGenerator;
+
+/** Generates join tokens and autolock keys from an {@link IdSource}, so that a seeded run is repeatable. */
+final class ClusterKeys {
+    private ClusterKeys() {}
+
+    static String newJoinToken(IdSource ids, ByteString rootPem) {
+        try {
+            return JoinToken.generate(TrustRoot.parse(rootPem), random(ids)).text();
+        } catch (CredentialException e) {
+            throw new CommandException(Code.FAILED_PRECONDITION, "failed to generate a join token: " + e.getMessage());
+        }
+    }
+
+    static ByteString newUnlockKey(IdSource ids) {
+        return UnlockKey.generate(random(ids)).bytes();
+    }
+
+    private static RandomGenerator random(IdSource ids) {
+        return () -> ByteBuffer.wrap(ids.randomBytes(Long.BYTES)).getLong();
+    }
+}

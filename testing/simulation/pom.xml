@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>simulation</artifactId>
-  <description>The whole control plane under virtual time, with faults from a seed.</description>
+  <description>Deterministic simulation of the control plane with seeded fault injection.</description>
 
   <dependencies>
     <dependency>

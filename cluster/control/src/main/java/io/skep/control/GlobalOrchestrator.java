@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The orchestrator of global services: one task on each node that fits.
+ * Orchestrates global services: runs one task on each eligible node.
  *
- * <p>A node that changes is looked at for every global service, a service that changes for every node.
+ * <p>A node change reconciles that node for every global service; a service change reconciles it for every node.
  */
 final class GlobalOrchestrator extends Orchestrator {
     private final Updater updater;

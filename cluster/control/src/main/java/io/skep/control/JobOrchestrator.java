@@ -18,11 +18,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The orchestrator of jobs: tasks that end, a number of times or once on each node.
+ * Orchestrates jobs: tasks that run to completion, either a fixed number of times or once on each node.
  *
- * <p>Each update of a job begins an iteration. Only tasks of the present one count; those of earlier ones stop, and are
- * kept as history like others that ended. A slot whose task failed and may not be restarted is given up: it counts as
- * used, so that a failing job comes to an end.
+ * <p>Each update of a job starts a new iteration. Only tasks of the current iteration count; earlier ones are stopped
+ * and kept as task history. A slot whose task failed and may not be restarted counts as used, so that a failing job
+ * terminates.
  */
 final class JobOrchestrator extends Orchestrator {
     private final Set<String> globalJobs = new LinkedHashSet<>();

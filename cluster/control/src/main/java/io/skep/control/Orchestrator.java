@@ -15,10 +15,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A loop that gives the services of one mode the tasks they ask for.
+ * Base class of the control loops that reconcile the tasks of one service mode with the service spec.
  *
- * <p>What ended, or lost its node, is restarted task by task; a service as a whole is only looked at when it, or the
- * set of its slots, changed.
+ * <p>Tasks that terminated or lost their node are restarted individually. A whole service is reconciled only when its
+ * spec or its set of slots changes.
  */
 abstract class Orchestrator implements Loop {
     protected final Slots slots;
@@ -70,7 +70,7 @@ abstract class Orchestrator implements Loop {
         }
     }
 
-    /** Takes note that an empty slot may have to be filled. */
+    /** Schedules a reconciliation of the task's slot, which may have to be refilled. */
     protected void observeRemoval(Service service, Task task) {
         servicesToReconcile.add(service.getId());
     }
@@ -98,6 +98,10 @@ abstract class Orchestrator implements Loop {
         if (task.after() != null) {
             noteEnd(state, task.object());
             observeTask(owner, task.object());
+            SlotKey key = SlotKey.of(owner, task.object());
+            if (!TaskStates.isWanted(task.object()) && restarts.isLeftOutdated(state, owner, key)) {
+                observeRemoval(owner, task.object());
+            }
         } else if (TaskStates.isWanted(task.object())
                 || slots.tasks(state, SlotKey.of(owner, task.object())).isEmpty()) {
             observeRemoval(owner, task.object());

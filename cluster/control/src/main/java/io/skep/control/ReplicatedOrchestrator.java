@@ -18,14 +18,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The orchestrator of replicated services: as many slots as there are replicas. */
+/** Orchestrates replicated services: keeps one slot per replica. */
 final class ReplicatedOrchestrator extends Orchestrator {
     /**
-     * A slot that is filled.
+     * An occupied slot.
      *
-     * @param tasks those that fill it
-     * @param plain whether it never had another task than the one it has, which is what the service asks for: nothing
-     *     for the updater
+     * @param tasks the tasks that occupy it
+     * @param plain whether its only task ever is up to date, so that the updater can skip it
      */
     private record Slot(SlotKey key, List<Task> tasks, boolean plain) {
         boolean isRunning() {
@@ -36,8 +35,8 @@ final class ReplicatedOrchestrator extends Orchestrator {
     private record Ranked(Slot slot, int rank) {}
 
     /**
-     * What it takes to give a service the slots it asks for, as far as it is not done. A step may do only a part of it.
-     * If anything happens meanwhile for which the service would be looked at, it is looked at again when this is done.
+     * The remaining work of scaling a service, which can span several transactions. If an event invalidates it in the
+     * meantime, the service is reconciled again afterwards.
      */
     private static final class Resize {
         final Version version;
@@ -149,7 +148,8 @@ final class ReplicatedOrchestrator extends Orchestrator {
                         && service.hasSpecVersion()
                         && current.getFirst().hasSpecVersion()
                         && current.getFirst().getSpecVersion().equals(service.getSpecVersion())
-                        && !Updater.mayBeOfUpdate(service, current.getFirst());
+                        && !Updater.mayBeOfUpdate(service, current.getFirst())
+                        && !TaskFreshness.isDirty(state, service, current.getFirst());
                 filled.add(new Slot(key, current, plain));
             }
         });

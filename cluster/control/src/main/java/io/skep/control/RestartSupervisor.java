@@ -23,18 +23,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keeper of the restart policies: it replaces tasks that ended or lost their node, and starts replacements when
- * their time has come.
+ * Applies restart policies: replaces tasks that terminated or lost their node, and starts replacements when they are
+ * due.
  *
- * <p>A replacement is made at once, so that its node can prepare it, but with the desired state READY. When it may
- * start, and how often its slot was restarted, is read from the tasks of the slot each time it matters: there is no
- * history besides the state, and a new leader goes on where the last one stopped. What is kept here is only which tasks
- * wait, and until when.
+ * <p>A replacement is created at once with desired state READY, so that its node can prepare it. Its start time and the
+ * number of earlier restarts are always derived from the tasks of the slot, so a new leader continues where the
+ * previous one stopped. This class caches only which tasks are waiting, and until when.
  *
- * <p>A replacement starts when the restart delay since its creation is over, and when all tasks of the slot that are to
- * go have stopped, for which it waits a minute at most. The delay is there for tasks that fail again and again. So
- * there is none when the predecessor's node is drained, when the predecessor was lost or shut down with its node, and
- * when it was of another version of the service: an update is no restart.
+ * <p>A replacement starts once the restart delay since its creation has passed and all outgoing tasks of the slot have
+ * stopped; it waits at most a minute for those. The delay exists to slow down crash loops. It does not apply when the
+ * predecessor's node is drained, when the predecessor was lost or shut down with its node, or when it belongs to
+ * another service version: an update is not a restart.
  */
 final class RestartSupervisor implements Loop {
     static final Duration DELAY_DEFAULT = Duration.ofSeconds(5);
@@ -276,6 +275,19 @@ final class RestartSupervisor implements Loop {
                 && !TaskStates.createdAt(newest)
                         .isBefore(Times.instant(service.getUpdateStatus().getStartedAt()))
                 && !mayRestart(state, service, newest);
+    }
+
+    /** Returns whether a slot has no task left to run and counts as outdated, so that the updater must refill it. */
+    boolean isLeftOutdated(ClusterState state, Service service, SlotKey key) {
+        if (TaskStates.isJob(service) || slots.size(key) < 2) {
+            return false;
+        }
+        List<Task> slot = slots.tasks(state, key);
+        if (slot.isEmpty() || slot.stream().anyMatch(TaskStates::isWanted)) {
+            return false;
+        }
+        Task last = last(state, service, slot);
+        return last.getDesiredState() != TaskState.REMOVE && TaskFreshness.isDirty(state, service, last);
     }
 
     /** Returns whether a replacement is held back; it is not replaced itself before its own time has come. */

@@ -22,10 +22,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index of the tasks of each slot, oldest first, and the maker of new ones.
+ * Indexes the tasks of each slot, oldest first, and creates new tasks.
  *
- * <p>It only holds ids: tasks are always read from the state of the moment. Tasks made here are in the index at once,
- * before their event is heard, so that no loop fills a slot that another has just filled.
+ * <p>It holds only IDs; tasks are always read from the current state. A task created here is indexed at once, before
+ * its event is delivered, so that two loops never fill the same slot.
  */
 final class Slots implements Loop {
     /** A new leader sorts all tasks so. */

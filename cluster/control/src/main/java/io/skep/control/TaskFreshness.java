@@ -8,9 +8,11 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.TaskState;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The test whether a task is what its service now asks for. */
+/** Decides whether a task is up to date with its service or must be replaced. */
 public final class TaskFreshness {
     private TaskFreshness() {}
 
@@ -55,16 +57,27 @@ public final class TaskFreshness {
     }
 
     /**
-     * Returns whether a task has ports or addresses that its service gave up, and did not get back at a rollback
-     * because another one had them by then.
+     * Returns whether a task has other ports or virtual IPs than its service, whatever its spec version. That happens
+     * after a rollback: another service took them in the meantime, or the task was allocated during the update.
      */
     private static boolean servesElsewhere(Service service, Task task) {
         Endpoint now = service.getEndpoint();
         Endpoint then = task.getEndpoint();
         // Before it is allocated a task has neither, and after its end they do not matter.
         boolean holds = task.getStatus().getStateValue() >= TaskState.PENDING_VALUE && !TaskStates.isTerminal(task);
-        if (!holds || !task.hasEndpoint() || now.equals(then) || !now.getSpec().equals(then.getSpec())) {
+        if (!holds || !task.hasEndpoint()) {
             return false;
+        }
+        if (!service.getSpec().getEndpoint().equals(then.getSpec())) {
+            return true;
+        }
+        if (now.equals(then) || !now.getSpec().equals(then.getSpec())) {
+            return false;
+        }
+        // The service's VIPs are final for this task once they cover exactly the task's networks.
+        Set<String> vipNetworks = vipNetworks(now);
+        if (!vipNetworks.equals(vipNetworks(then)) && vipNetworks.equals(addressedNetworks(task))) {
+            return true;
         }
         return !now.getPortsList().equals(then.getPortsList())
                 || then.getVirtualIpsList().stream()
@@ -92,5 +105,18 @@ public final class TaskFreshness {
             container.setPullOptions(running.getPullOptions());
         }
         return wanted.toBuilder().setContainer(container).build();
+    }
+
+    private static Set<String> vipNetworks(Endpoint endpoint) {
+        return endpoint.getVirtualIpsList().stream()
+                .map(Endpoint.VirtualIP::getNetworkId)
+                .collect(Collectors.toSet());
+    }
+
+    private static Set<String> addressedNetworks(Task task) {
+        return task.getNetworksList().stream()
+                .filter(attachment -> attachment.getAddressesCount() > 0)
+                .map(attachment -> attachment.getNetwork().getId())
+                .collect(Collectors.toSet());
     }
 }

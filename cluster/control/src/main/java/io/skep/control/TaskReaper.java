@@ -18,15 +18,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes tasks that only history needs, beyond the limit that the cluster keeps.
+ * Removes terminated tasks beyond the task history retention limit.
  *
- * <p>Tasks that are to be removed, and have ended or never begun, go at once. History is looked through in batches:
- * {@link #BATCH_DELAY} after the first change, or at once when {@link #BATCH_MAX} slots wait.
+ * <p>Tasks with desired state REMOVE that have terminated or never started are removed at once. History is trimmed in
+ * batches: {@link #BATCH_DELAY} after the first change, or at once when {@link #BATCH_MAX} slots are waiting.
  *
- * <p>Some tasks stay, however low the limit, as others decide by them. One that ended and may not be restarted fills
- * its slot: without it the slot would be taken for one that lacks a task, or that is still to be updated. And one whose
- * replacement waits tells until when: without it there would be no delay between restarts. Where restarts are limited,
- * those that ended stay that tell how many are left.
+ * <p>Some tasks are kept regardless of the limit, because other decisions depend on them. A terminated task that may
+ * not be restarted occupies its slot; without it the slot would look empty or not yet updated. The predecessor of a
+ * waiting replacement determines the restart delay. Where restart attempts are limited, the terminated tasks determine
+ * how many are left.
  */
 final class TaskReaper implements Loop {
     static final Duration BATCH_DELAY = Duration.ofMillis(250);
@@ -153,13 +153,17 @@ final class TaskReaper implements Loop {
     }
 
     private void trim(Transaction transaction, Service service, List<Task> tasks, long limit) {
+        if (tasks.size() <= limit) {
+            return;
+        }
         List<Task> filling = restarts.current(transaction.state(), service, tasks);
+        Task last = RestartSupervisor.last(transaction.state(), service, tasks);
         long surplus = tasks.size() - limit;
         int end = restarts.isGivenUp(transaction.state(), service, tasks) ? tasks.size() - 1 : tasks.size();
         for (int i = 0; i < end && surplus > 0; i++) {
             Task task = tasks.get(i);
             boolean awaited = i + 1 < tasks.size() && tasks.get(i + 1).getDesiredState() == TaskState.READY;
-            if (!awaited && !filling.contains(task) && isHistory(task, service) && !tellsRestarts(task, tasks)) {
+            if (!awaited && !filling.contains(task) && isHistory(task, service) && !tellsRestarts(task, tasks, last)) {
                 transaction.remove(Kind.TASK, task.getId());
                 surplus--;
             }
@@ -177,13 +181,14 @@ final class TaskReaper implements Loop {
      * Returns whether the number of restarts that are left follows from the task: it ended by itself, is of the version
      * of one that may end and be restarted, and no more than are allowed came after it.
      */
-    private static boolean tellsRestarts(Task task, List<Task> slot) {
+    private static boolean tellsRestarts(Task task, List<Task> slot, Task servedLast) {
         long attempts = task.getSpec().getRestart().getMaxAttempts();
         if (attempts == 0 || !TaskStates.endedByItself(task)) {
             return false;
         }
         long later = 0;
-        boolean goesOn = TaskStates.sameVersion(task, slot.getLast());
+        // After a rollback, the task that served last can be older than the newest one.
+        boolean goesOn = TaskStates.sameVersion(task, slot.getLast()) || TaskStates.sameVersion(task, servedLast);
         for (Task other : slot.subList(slot.indexOf(task) + 1, slot.size())) {
             if (TaskStates.sameVersion(task, other)) {
                 later += TaskStates.endedByItself(other) ? 1 : 0;

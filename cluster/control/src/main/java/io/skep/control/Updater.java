@@ -30,20 +30,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loop that replaces tasks which are not what their service asks for any more, a few slots at a time.
+ * Performs rolling updates: replaces outdated tasks a few slots at a time.
  *
- * <p>An update under way is a {@link Run}: slots still to do, slots in hand (their new task does not run yet), and
- * pauses after slots that are done. In hand and pausing together never exceed the parallelism. A run belongs to one
- * version of the service; it is begun by the orchestrator of the service, at an update as well as when a leader takes
- * over: the constructor of a run reads from the state which slots the last leader had in hand. Times and failures that
- * the state does not tell (when a task that failed since had come up) are lost then, which at worst makes the watch for
- * failures milder.
+ * <p>An update in progress is a {@link Run}, with slots that are pending, in flight (the new task is not running yet)
+ * or in their update delay. In-flight and delayed slots together never exceed the parallelism. A run belongs to one
+ * service version. The service's orchestrator starts it after an update and after a leader change, when it recovers the
+ * in-flight slots from the state. Details that the state does not record (when a task that has since failed was
+ * started) are lost then, which at worst makes failure monitoring more lenient.
  *
- * <p>A task that fits its node by the new constraints as well, and differs in nothing else, stays and takes them over.
+ * <p>A task that satisfies new constraints and differs in nothing else keeps running and adopts them.
  *
- * <p>Stopping before starting is left to {@link RestartSupervisor}: the new task is made with the desired state READY,
- * and starts when the old one has stopped. The other way around, the old task is told to stop when the new one runs,
- * which is looked after for every slot, also when its update was given up in between.
+ * <p>For stop-first, the new task is created with desired state READY, and {@link RestartSupervisor} starts it once the
+ * old one has stopped. For start-first, the old task is stopped once the new one runs; this is checked for every slot,
+ * even if its update was abandoned in the meantime.
  */
 final class Updater implements Loop {
     static final Duration MONITOR_DEFAULT = Duration.ofSeconds(5);
@@ -261,13 +260,13 @@ final class Updater implements Loop {
                 && !restarts.isGivenUp(state, service, tasks);
     }
 
-    /** One update of one service to one version, as far as it got. */
+    /** The progress of one update of one service to one version. */
     private final class Run {
         final Version version;
         final Set<SlotKey> toDo = new LinkedHashSet<>();
         /** Tasks that stay, and are to take over the constraints of the service. */
         final Set<String> toConstrain = new LinkedHashSet<>();
-        /** Slots in hand, by the id of the new task that is to come up. */
+        /** In-flight slots, by the ID of the new task. */
         final Map<String, SlotKey> inHand = new LinkedHashMap<>();
 
         final Set<SlotKey> attempted = new HashSet<>();
@@ -318,11 +317,9 @@ final class Updater implements Loop {
             for (SlotKey key : keys) {
                 List<Task> tasks = slots.tasks(state, key);
                 Task newest = tasks.isEmpty() ? null : tasks.getLast();
-                // What was told to stop was given up before: the slot is still to do. Where no history is kept, one
-                // that
-                // does not run yet may be alone in its slot, and then it may also be one that is new with the update;
-                // it
-                // counts as in hand rather than that too many slots are.
+                // A task that was told to stop was abandoned, so its slot is still pending. Without task history, a
+                // task that is not running yet may be alone in its slot, like one added by scaling. It counts as
+                // in flight, which errs on the side of the parallelism limit.
                 boolean attempt = newest != null && (isRunnable(newest) || TaskStates.endedByItself(newest));
                 if (newest != null
                         && attempt
@@ -463,8 +460,9 @@ final class Updater implements Loop {
             Task task = transaction.state().tasks().get(id);
             if (task == null || !isRunnable(task) || task.getStatus().getStateValue() >= TaskState.RUNNING_VALUE) {
                 SlotKey key = inHand.remove(id);
-                if (key != null && !updated.containsKey(id) && hasOnlyOutdated(transaction.state(), key)) {
-                    // It was there before this update, and ended: the update has yet to try the slot itself.
+                boolean lost = task != null && !isRunnable(task) && !TaskStates.endedByItself(task);
+                if (key != null && (lost || !updated.containsKey(id)) && hasOnlyOutdated(transaction.state(), key)) {
+                    // The task predates this update, or was lost with its node: the slot has not had its attempt yet.
                     toDo.add(key);
                 } else if (key != null) {
                     done(now, key);
@@ -519,8 +517,8 @@ final class Updater implements Loop {
         }
 
         /**
-         * Takes slots in hand whose task failed before its turn came and was replaced by a new one already, which has
-         * to come up as well; returns whether there are any.
+         * Marks slots as in flight whose task failed before its turn and already has an up-to-date replacement that is
+         * not running yet; returns whether there are any.
          */
         private boolean awaitReplaced(ClusterState state, Service service) {
             for (SlotKey key : slots.of(service.getId())) {
@@ -583,7 +581,7 @@ final class Updater implements Loop {
             } else {
                 String obstacle = gone == null
                         ? ""
-                        : "; it cannot be rolled back, as " + gone + " of the previous spec does not exist any more";
+                        : "; it cannot be rolled back because " + gone + " of the previous spec no longer exists";
                 status.setState(UpdateState.PAUSED).setMessage("update paused" + reason + obstacle);
             }
             transaction.put(Kind.SERVICE, changed.build());

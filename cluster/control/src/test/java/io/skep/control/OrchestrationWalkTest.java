@@ -46,8 +46,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Operators, failing nodes and failing tasks at random, with a new leader now and then: what must never happen is
- * checked after every step, what must be reached in the end when all is calm.
+ * Applies random operations, node failures, task failures and leader changes. Checks safety after every step, and
+ * convergence at the end.
  */
 class OrchestrationWalkTest {
     private static final int WALKS = 20;

@@ -308,7 +308,7 @@ class UpdaterTest {
         assertThat(updateState()).isEqualTo(UpdateState.PAUSED);
         assertThat(cluster.service("web-id").getUpdateStatus().getMessage())
                 .startsWith("update paused due to failure or early termination of task ")
-                .endsWith("it cannot be rolled back, as network old-id of the previous spec does not exist any more");
+                .endsWith("it cannot be rolled back because network old-id of the previous spec no longer exists");
     }
 
     @Test

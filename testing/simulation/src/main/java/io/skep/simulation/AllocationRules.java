@@ -21,12 +21,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules about what the allocator gives out over time: networks share no subnet or VXLAN ID, everything that is
- * asked for is given, nothing is taken away while it is needed, and nothing is removed that a service refers to.
+ * Checks the allocator over time: networks share no subnet or VXLAN ID, every request is satisfied, no allocation
+ * changes while it is in use, and no object that a service references is removed.
  */
 final class AllocationRules {
-    private static final String RULE = "addresses and ports as asked";
-    private static final String STABLE = "allocations are stable";
+    private static final String RULE = "valid allocation";
+    private static final String STABLE = "stable allocation";
     private static final String VXLAN_IDS = "com.docker.network.driver.overlay.vxlanid_list";
     private static final int DYNAMIC_FIRST = 30000;
     private static final int DYNAMIC_LAST = 32767;
@@ -82,7 +82,7 @@ final class AllocationRules {
                     && was.hasDriverState()
                     && !(was.getIpam().equals(network.getIpam())
                             && was.getDriverState().equals(network.getDriverState()))) {
-                throw verdict.broken(STABLE, "network " + name + " has other subnets or VXLAN IDs than before");
+                throw verdict.broken(STABLE, "the subnets or VXLAN IDs of network " + name + " changed");
             }
             List<IPAMConfig> given = network.getIpam().getConfigsList();
             if (given.isEmpty()) {
@@ -91,11 +91,13 @@ final class AllocationRules {
             List<String> own = List.of(
                     network.getDriverState().getOptionsOrDefault(VXLAN_IDS, "").split(",", -1));
             if (own.size() != given.size() || !own.stream().allMatch(id -> !id.isEmpty() && ids.add(id))) {
-                throw verdict.broken("one owner", "network " + name + " has no VXLAN ID of its own for each subnet");
+                throw verdict.broken(
+                        "unique allocation", "network " + name + " lacks a unique VXLAN ID for each subnet");
             }
             for (IPAMConfig config : given) {
                 if (subnets.stream().anyMatch(other -> NetworkRules.overlap(other.getSubnet(), config.getSubnet()))) {
-                    throw verdict.broken("one owner", "subnet " + config.getSubnet() + " overlaps with another");
+                    throw verdict.broken(
+                            "unique allocation", "subnet " + config.getSubnet() + " overlaps with another");
                 }
                 subnets.add(config);
             }
@@ -151,8 +153,7 @@ final class AllocationRules {
                         .allMatch(each -> state.configs().get(each.getConfigId()) != null);
         if (!whole) {
             throw verdict.broken(
-                    "commands do what they say",
-                    Tasks.name(service) + " uses a network, secret or config that is gone");
+                    "command effects", Tasks.name(service) + " references a removed network, secret or config");
         }
     }
 
@@ -200,7 +201,7 @@ final class AllocationRules {
         if (before != null && !Tasks.is(before, TaskState.NEW)) {
             if (!before.getNetworksList().equals(task.getNetworksList())
                     || !before.getEndpoint().equals(task.getEndpoint())) {
-                throw verdict.broken(STABLE, Invariants.describe(task) + " has other addresses or ports than before");
+                throw verdict.broken(STABLE, "the addresses or ports of " + Invariants.describe(task) + " changed");
             }
         } else if (!Tasks.isTerminal(task)) {
             Set<String> has = new HashSet<>();
@@ -209,7 +210,9 @@ final class AllocationRules {
                     .forEach(attachment -> has.add(attachment.getNetwork().getId()));
             if (!has.equals(networks(state, task.getSpec(), task.getEndpoint().getSpec()))) {
                 throw verdict.broken(
-                        RULE, Invariants.describe(task) + " has an address in " + has + ", which it did not ask for");
+                        RULE,
+                        Invariants.describe(task) + " has addresses in " + has
+                                + ", which are not the networks of its spec");
             }
         }
     }
@@ -248,8 +251,8 @@ final class AllocationRules {
         boolean whole = has.equals(asked) && service.getEndpoint().getSpec().equals(spec);
         return asked.containsAll(has) && (whole || mayWait(state, service, taken))
                 ? null
-                : Tasks.name(service) + " has virtual addresses in " + has + " and asks for " + asked
-                        + ", or other ports";
+                : Tasks.name(service) + " has VIPs in " + has + " and needs them in " + asked
+                        + ", or has the wrong ports";
     }
 
     /** Returns a network that has no subnet at rest although there is one for it, or null. */

@@ -34,8 +34,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One machine of a simulated cluster with the daemon on it: an agent, and a control plane while the node is a manager.
- * What is on its disk outlives the daemon: who it is, which managers it knows, its part of the log.
+ * A simulated machine and its daemon: an agent, and a control plane while the node is a manager. Its disk survives
+ * restarts: the node identity, the known managers and the replicated log.
  */
 final class Board {
     static final String CLUSTER_ID = "cluster";
@@ -104,7 +104,7 @@ final class Board {
         return hasManagerCertificate;
     }
 
-    /** The control plane, as it runs. */
+    /** A running control plane. */
     final class ManagerPart {
         final SimulatedProcess process;
         final Store store = new Store();
@@ -193,7 +193,7 @@ final class Board {
         }
     }
 
-    /** The agent, as it runs. */
+    /** A running agent. */
     final class AgentPart implements AgentListener {
         final SimulatedProcess process;
         final NodeTasks runner;
@@ -288,7 +288,7 @@ final class Board {
                 return;
             }
             hasManagerCertificate = wanted;
-            world.trace().say("role", name(), () -> wanted ? "becomes a manager" : "is a worker from now on");
+            world.trace().say("role", name(), () -> wanted ? "promoted to manager" : "demoted to worker");
             if (wanted) {
                 disk = new LogDisk();
                 startManager();
@@ -309,7 +309,7 @@ final class Board {
         }
     }
 
-    /** Passes on what containers do, whether a daemon runs or not. */
+    /** Reports container events to the invariants, whether or not the daemon is running. */
     private final class Witness implements SimulatedRunner.Witness {
         private final String self;
 
@@ -320,7 +320,7 @@ final class Board {
         @Override
         public void assigned(Task task) {
             if (!task.getNodeId().equals(self)) {
-                throw world.verdict().broken("placement", name() + " is told to run a task of " + task.getNodeId());
+                throw world.verdict().broken("placement", name() + " was assigned a task of " + task.getNodeId());
             }
         }
 

@@ -21,13 +21,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that nothing is ever carried out which its caller was not allowed when the leader took it.
+ * Checks that no command is executed unless its caller was authorized when the leader accepted it.
  *
- * <p>It asks the rules for the least that a command needs, in words of its own: a role that covers the object. What
- * limits operators beside that is not looked at.
+ * <p>It independently checks the minimum that a command needs: a role that covers the object. Further restrictions on
+ * operators are not checked.
  */
 final class CallerRules {
-    private static final String RULE = "nobody does what they may not";
+    private static final String RULE = "authorization";
 
     private final Verdict verdict;
     private final Map<String, Command> asked = new HashMap<>();
@@ -56,8 +56,9 @@ final class CallerRules {
                 if (command.hasCaller() && !isAllowed(access, command, commit)) {
                     throw verdict.broken(
                             RULE,
-                            command.getCaller().getName() + " was not allowed request " + command.getRequestId() + " ("
-                                    + command.getKindCase() + "), and it was carried out");
+                            "request " + command.getRequestId() + " (" + command.getKindCase()
+                                    + ") was executed although "
+                                    + command.getCaller().getName() + " was not authorized");
                 }
                 if (command.hasUpdateAccess()) {
                     access = changed(access, command.getUpdateAccess());

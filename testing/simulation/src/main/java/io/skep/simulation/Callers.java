@@ -11,7 +11,7 @@ import io.skep.wire.UpdateAccess;
 import java.util.List;
 import java.util.Random;
 
-/** People with certificates, who may do more or less from one moment to the next: the rules change as chance has it. */
+/** Generates users with client certificates, and random changes to their access rules. */
 final class Callers {
     private static final List<String> STACKS = List.of("shop", "bank");
     private static final List<ApiCaller> ALL = List.of(

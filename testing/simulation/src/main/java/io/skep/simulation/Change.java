@@ -17,19 +17,26 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one committed entry did to the state.
+ * The effect of one committed entry on the state.
  *
- * @param at the leader's time of the step
- * @param term the term of the leader that decided it
- * @param tasks the tasks of services that it created, changed or removed, by the id of their service; a service that
- *     changed itself is there too. Services that are gone are not
+ * @param at the leader's time at that entry
+ * @param term the term of the leader that proposed it
+ * @param tasks the created, changed and removed tasks by service ID; a changed service has an entry even without task
+ *     changes, and a removed service has none
  */
 record Change(ClusterState before, ClusterState after, Instant at, long term, Map<String, List<OfTask>> tasks) {
-    /** A task before and after the entry; null where it is not there. */
+    /** A task before and after the entry; null where it does not exist. */
     record OfTask(@Nullable Task before, @Nullable Task after) {
         /** Returns the task as it was last seen. */
         Task task() {
             return after == null ? Objects.requireNonNull(before) : after;
+        }
+
+        /** Returns a task that this entry placed, with the constraints that it had before the updater replaced them. */
+        Task asScheduled() {
+            return before == null
+                    ? task()
+                    : task().toBuilder().setSpec(before.getSpec()).build();
         }
 
         String id() {

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/** The state of one manager, with each step shown to the invariants before anybody acts on it. */
+/** A manager's state machine that passes each commit to the invariants before any other watcher sees it. */
 final class CheckedMachine implements StateMachine {
     private final String manager;
     private final Store store;

@@ -5,15 +5,15 @@ import io.skep.manager.Link;
 import java.util.ArrayDeque;
 
 /**
- * A connection like one of TCP: what one end sends arrives at the other in order, later, and once, or the connection
- * breaks. While a link carries nothing, frames wait for it; each end gives up by itself after a time without a sign of
- * life, so the two ends may see it end at different times, and one of them not at all until it says something.
+ * A TCP-like connection: frames arrive in order, delayed and exactly once, or the connection breaks. Frames wait while
+ * a link is down. Each end times out independently, so the two ends may detect a failure at different times, and one
+ * may not detect it until it sends.
  */
 final class Connection {
-    /** What travels. */
+    /** A unit of data on a connection. */
     interface Frame {}
 
-    /** Who hears of what arrives at an end. */
+    /** Receives the frames that arrive at one end. */
     interface Receiver {
         void received(Frame frame);
 
@@ -21,7 +21,7 @@ final class Connection {
         void broken(Status reason);
     }
 
-    /** How an end finds out that the other one is gone. */
+    /** The keepalive mechanism by which an end detects a dead peer. */
     enum Watch {
         /** Its program sends pings that the other program answers, every two seconds. */
         PINGS(2_000_000_000L, 4_000_000_000L),
@@ -39,7 +39,7 @@ final class Connection {
         }
     }
 
-    /** Says that the sender closed the connection in order. */
+    /** Signals an orderly close. */
     private record Fin() implements Frame {}
 
     private final SimulatedNetwork network;
@@ -106,6 +106,9 @@ final class Connection {
         private final SimulatedProcess process;
 
         Watch watch;
+        /** Whether the frames sent from this end are lost. */
+        boolean drops;
+
         private long closedNanos;
 
         /** What was sent and has not arrived, in order. */
@@ -169,7 +172,7 @@ final class Connection {
         }
 
         void send(Frame frame) {
-            if (open) {
+            if (open && !drops) {
                 underWay.add(frame);
                 travel();
             }
@@ -210,7 +213,7 @@ final class Connection {
                 return;
             }
             if (frame instanceof Fin) {
-                breakNow(Status.UNAVAILABLE.withDescription("the other side closed the connection"));
+                breakNow(Status.UNAVAILABLE.withDescription("connection closed by peer"));
             } else {
                 receiver.received(frame);
             }
@@ -269,7 +272,7 @@ final class Connection {
     private static final Receiver NOBODY = new Receiver() {
         @Override
         public void received(Frame frame) {
-            throw new IllegalStateException("nobody listens at this end");
+            throw new IllegalStateException("connection end has no receiver");
         }
 
         @Override

@@ -1,15 +1,14 @@
 package io.skep.simulation;
 
 /**
- * Something that is done to the cluster in a run: by an operator, or by bad luck.
+ * An operation or fault in a plan.
  *
- * @param atNanos when
- * @param kind what
- * @param seed decides the rest: to whom, how much, how long. So a run in which other deeds are left out still does the
- *     same here
+ * @param atNanos the virtual time
+ * @param kind the type of operation or fault
+ * @param seed determines target, size and duration, so that the action stays the same when others are removed
  */
 record Deed(long atNanos, Kind kind, long seed) {
-    /** What can be done, and how often it is, beside the others. */
+    /** The types of actions and their relative weights. The names are stored in plan files. */
     enum Kind {
         CREATE_SERVICE(8),
         CREATE_DEMANDING_SERVICE(4),
@@ -58,7 +57,15 @@ record Deed(long atNanos, Kind kind, long seed) {
         RESTART_DAEMON(3, true),
         RESTART_MANAGERS(1, true),
         REBOOT(1, true),
-        KILL_CONTAINER(3, true);
+        KILL_CONTAINER(3, true),
+        /** Resets a node's connection while a task status report is in flight. Supplementary. */
+        LOSE_REPORT(0, true),
+        /** Advances all wall clocks by the key rotation period. Supplementary. */
+        ROTATE_KEYS(0, true),
+        /**
+         * Isolates a node that runs a job task until it is marked down, so that the task completes late. Supplementary.
+         */
+        ISOLATE_JOB(0, true);
 
         private final int weight;
         private final boolean fault;
@@ -74,6 +81,13 @@ record Deed(long atNanos, Kind kind, long seed) {
 
         int weight() {
             return weight;
+        }
+
+        /**
+         * Returns whether {@link Plan} adds this kind outside the {@link Mix}, so that recorded plans keep their mix.
+         */
+        boolean isSupplementary() {
+            return compareTo(LOSE_REPORT) >= 0;
         }
 
         boolean isFault() {

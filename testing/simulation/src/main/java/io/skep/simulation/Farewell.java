@@ -11,9 +11,9 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last rule for a cluster at rest: a machine that cannot be reached for three seconds keeps its tasks, and one that
- * is gone has lost them soon after, and no other has. That holds for a worker, for a manager where the others can do
- * without it, and for the leader.
+ * Checks failure detection in a converged cluster: a node that is unreachable for three seconds keeps its tasks, a dead
+ * node loses them soon, and no other node does. This is checked for a worker, for a manager that the quorum can spare,
+ * and for the leader.
  */
 final class Farewell {
     private static final long SECOND = 1_000_000_000L;
@@ -28,7 +28,7 @@ final class Farewell {
     /** How long after that a node which lost its manager would be taken for lost as well. */
     private static final long OTHERS_NANOS = 15 * SECOND;
 
-    private static final String RULE = "a lost machine is noticed in time, and no other";
+    private static final String RULE = "failure detection";
 
     private final World world;
     private final Random random;
@@ -79,7 +79,7 @@ final class Farewell {
         pass(random.nextLong(2 * SECOND));
         List<Board> ready = ready();
         long version = state().version();
-        world.trace().say("fault", board.name(), () -> "is cut off for three seconds");
+        world.trace().say("fault", board.name(), () -> "isolated for 3 s");
         world.boards().forEach(other -> {
             world.network().cut(board.host, other.host);
             world.network().cut(other.host, board.host);
@@ -87,7 +87,7 @@ final class Farewell {
         pass(INTERRUPTION_NANOS);
         world.network().mendAll();
         pass(2 * NOTICED_NANOS);
-        requireReady(ready, version, board + " was cut off for three seconds");
+        requireReady(ready, version, board + " was isolated for 3 s");
     }
 
     private void lose(Board board) {
@@ -95,7 +95,7 @@ final class Farewell {
                 && board.manager().consensus == world.quorum().leader();
         boolean power = board.host.address().hashCode() % 2 == 0;
         long version = state().version();
-        world.trace().say("fault", board.name(), () -> power ? "has no power any more" : "is killed");
+        world.trace().say("fault", board.name(), () -> power ? "powered off" : "killed");
         board.crash(power);
         List<Board> others = ready();
         pass(leads ? NOTICED_NANOS + ELECTION_NANOS : NOTICED_NANOS);
@@ -103,17 +103,17 @@ final class Farewell {
             return;
         }
         if (node(board).getStatus().getState() != NodeStatus.State.DOWN) {
-            var _ = world.verdict().broken(RULE, board + " is gone, and the cluster does not know it");
+            var _ = world.verdict().broken(RULE, board + " is dead but not marked down");
         }
         for (Task task : state().tasksOfNode(Objects.requireNonNull(board.nodeId))) {
             if (!task.getServiceId().isEmpty()
                     && task.getDesiredStateValue() <= TaskState.RUNNING_VALUE
                     && task.getStatus().getStateValue() <= TaskState.RUNNING_VALUE) {
-                var _ = world.verdict().broken(RULE, board + " is gone, and is still to run task " + task.getId());
+                var _ = world.verdict().broken(RULE, board + " is dead but still has task " + task.getId());
             }
         }
         pass(OTHERS_NANOS);
-        requireReady(others, version, board + " is gone");
+        requireReady(others, version, board + " died");
     }
 
     /** Wants that the cluster took none of these machines for lost, not even for a moment. */
@@ -124,7 +124,7 @@ final class Farewell {
         for (ClusterState state : world.invariants().statesFrom(sinceVersion)) {
             for (Board board : boards) {
                 if (!isReady(board, state)) {
-                    var _ = world.verdict().broken(RULE, event + ", and " + board + " was taken for lost");
+                    var _ = world.verdict().broken(RULE, event + ", and " + board + " was marked down");
                     return;
                 }
             }

@@ -1,13 +1,15 @@
 package io.skep.simulation;
 
 import io.skep.simulation.Quorum.Moment;
+import io.skep.wire.TaskState;
 import java.util.List;
 import java.util.Random;
 
-/** Bad luck, and how long it lasts. */
+/** Injects faults and ends them after a random duration. */
 final class Faults {
     private static final List<Moment> MOMENTS = List.of(Moment.values());
     private static final long SECOND = 1_000_000_000L;
+    private static final long UNTIL_DOWN_NANOS = 7 * SECOND;
 
     private final World world;
 
@@ -63,7 +65,7 @@ final class Faults {
                 say(
                         deed,
                         hit + " for " + seconds(duration)
-                                + (ways == 0 ? ", it is heard" : ways == 1 ? ", it hears" : ""));
+                                + (ways == 0 ? ", inbound only" : ways == 1 ? ", outbound only" : ""));
                 for (Board each : boards) {
                     if (ways != 0) {
                         cut(hit, each);
@@ -108,7 +110,7 @@ final class Faults {
             case LOSE_OFFICE -> {
                 Moment moment = MOMENTS.get(random.nextInt(MOMENTS.size()));
                 int count = 1 + random.nextInt(6);
-                say(deed, "when an entry is " + moment + ", the " + count + ". time");
+                say(deed, "at occurrence " + count + " of " + moment);
                 world.quorum().arm(moment, count);
             }
             case HAND_OVER -> {
@@ -158,7 +160,41 @@ final class Faults {
                 say(deed, "on " + other);
                 other.killContainer(random);
             }
-            default -> throw new IllegalArgumentException(deed.kind() + " is no bad luck");
+            case LOSE_REPORT -> {
+                int count = 1 + random.nextInt(5);
+                say(deed, "report " + count + " of " + other);
+                other.host.reportsUntilLoss = count;
+            }
+            case ISOLATE_JOB -> {
+                Board busy = Wishes.pick(boards.stream().filter(this::runsJob).toList(), random);
+                if (busy != null) {
+                    say(deed, busy + " for " + seconds(UNTIL_DOWN_NANOS));
+                    isolate(busy, UNTIL_DOWN_NANOS);
+                }
+            }
+            case ROTATE_KEYS -> {
+                say(deed, "all clocks advance by " + KeyRules.ROTATION_PERIOD.toHours() + " h");
+                boards.forEach(each -> each.host.wallOffsetNanos += KeyRules.ROTATION_PERIOD.toNanos());
+            }
+            default -> throw new IllegalArgumentException(deed.kind() + " is not a fault");
+        }
+    }
+
+    private boolean runsJob(Board machine) {
+        String nodeId = machine.nodeId;
+        return nodeId != null
+                && world.invariants().state().tasksOfNode(nodeId).stream()
+                        .anyMatch(task -> task.hasJobIteration() && Tasks.is(task, TaskState.RUNNING));
+    }
+
+    private void isolate(Board machine, long nanos) {
+        for (Board each : world.boards()) {
+            cut(machine, each);
+            cut(each, machine);
+            later(nanos, () -> {
+                mend(machine, each);
+                mend(each, machine);
+            });
         }
     }
 

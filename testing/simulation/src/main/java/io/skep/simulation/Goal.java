@@ -4,7 +4,6 @@ import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
-import io.skep.wire.Placement;
 import io.skep.wire.RestartPolicy;
 import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.Service;
@@ -19,7 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What a cluster must come to once nothing bad happens any more and nobody asks for anything. */
+/** Checks that the cluster has converged to its desired state after all faults and operations have ended. */
 final class Goal {
     private final World world;
 
@@ -76,7 +75,7 @@ final class Goal {
                 continue;
             }
             if (should != (manager != null)) {
-                return board + (should ? " is no manager yet" : " is still a manager");
+                return board + (should ? " is not a manager yet" : " is still a manager");
             }
             if (manager != null) {
                 if (manager.store.state().version() != state.version()) {
@@ -93,7 +92,7 @@ final class Goal {
             Board board = world.boardOf(node.getId());
             boolean comes = board != null && !board.isDown() && !knowsNoManager(board);
             if (comes && isManager(node) != voters.contains(node.getId())) {
-                return node.getId() + (isManager(node) ? " has no vote" : " still has a vote");
+                return node.getId() + (isManager(node) ? " is not a voter" : " is still a voter");
             }
         }
         return null;
@@ -106,7 +105,7 @@ final class Goal {
     private @Nullable String nodes(ClusterState state) {
         for (Node node : state.nodes().values()) {
             if (node.getRole() != node.getSpec().getDesiredRole()) {
-                return node.getId() + " has not the role that it should have";
+                return node.getId() + " does not have its desired role";
             }
             Board board = world.boardOf(node.getId());
             if (board != null && knowsNoManager(board)) {
@@ -156,21 +155,21 @@ final class Goal {
             if (now == TaskState.NEW || now == TaskState.PENDING) {
                 pending = true;
                 if (task.getStatus().getErr().isEmpty()) {
-                    return "task " + task.getId() + " of " + name + " is " + now + " and does not say why";
+                    return "task " + task.getId() + " of " + name + " is " + now + " without a reason";
                 }
                 String missing = new Reasons(state, world.invariants().taken()).missing(service, task);
                 if (missing != null) {
                     return missing;
                 }
             } else if (now != TaskState.RUNNING || task.getDesiredState() != TaskState.RUNNING) {
-                return "task " + task.getId() + " of " + name + " on " + task.getNodeId() + " is " + now + ", wanted "
+                return "task " + task.getId() + " of " + name + " on " + task.getNodeId() + " is " + now + ", desired "
                         + task.getDesiredState();
             }
         }
         UpdateState update = service.getUpdateStatus().getState();
         boolean paused = update == UpdateState.PAUSED || update == UpdateState.ROLLBACK_PAUSED;
         if (!pending && (update == UpdateState.UPDATING || update == UpdateState.ROLLBACK_STARTED)) {
-            return "the update of " + name + " does not end";
+            return "the update of " + name + " does not complete";
         }
         boolean restarts = !service.getSpec().getTask().hasRestart()
                 || (service.getSpec().getTask().getRestart().getCondition() == RestartCondition.ANY
@@ -192,7 +191,7 @@ final class Goal {
             }
             replaceable.add(task);
             if (Tasks.isOutdated(state, service, task)) {
-                return Invariants.describe(task) + " is of an old version";
+                return Invariants.describe(task) + " is outdated";
             }
         }
         String unlike = NetworkRules.missing(state, service, replaceable);
@@ -215,25 +214,8 @@ final class Goal {
 
     private static long fitting(ClusterState state, Service service) {
         return state.nodes().values().stream()
-                .filter(node -> fits(node, service))
+                .filter(node -> Tasks.fits(node, service))
                 .count();
-    }
-
-    /** Returns whether a global service may begin a task on a node. */
-    static boolean fits(Node node, Service service) {
-        return node.getStatus().getState() == NodeStatus.State.READY
-                && node.getSpec().getAvailability() == Availability.ACTIVE
-                && fits(node, service.getSpec().getTask().getPlacement());
-    }
-
-    /** Returns whether a node is one of those that a task asks for. */
-    static boolean fits(Node node, Placement placement) {
-        var platform = node.getDescription().getPlatform();
-        return placement.getConstraintsList().stream().allMatch(each -> Operators.matches(each, node))
-                && (placement.getPlatformsCount() == 0
-                        || placement.getPlatformsList().stream()
-                                .anyMatch(each -> each.getOs().equals(platform.getOs())
-                                        && each.getArchitecture().equals(platform.getArchitecture())));
     }
 
     private @Nullable String job(ClusterState state, Service service, String name) {
@@ -251,7 +233,7 @@ final class Goal {
                 if (service.getSpec().hasReplicatedJob()
                         && !world.invariants().isOutOfSight(task.getId())
                         && !slotsInSight.add(task.getSlot())) {
-                    return "job " + name + " did slot " + task.getSlot() + " twice";
+                    return "job " + name + " completed slot " + task.getSlot() + " twice";
                 }
             } else if (isGivenUp(task)) {
                 slots.add(task.getSlot());
@@ -260,11 +242,13 @@ final class Goal {
         }
         if (service.getSpec().hasReplicatedJob()) {
             long count = service.getSpec().getReplicatedJob().getTotalCompletions();
-            return slots.size() == count ? null : "job " + name + " did " + slots.size() + " of " + count;
+            return slots.size() == count
+                    ? null
+                    : "job " + name + " completed " + slots.size() + " of " + count + " slots";
         }
         for (Node node : state.nodes().values()) {
-            if (fits(node, service) && !nodes.contains(node.getId())) {
-                return "job " + name + " was not done on " + node.getId();
+            if (Tasks.fits(node, service) && !nodes.contains(node.getId())) {
+                return "job " + name + " did not run on " + node.getId();
             }
         }
         return null;
@@ -284,7 +268,7 @@ final class Goal {
             Node node = state.nodes().get(task.getNodeId());
             boolean lost = node != null && node.getStatus().getState() == NodeStatus.State.DOWN;
             if (!lost && !task.getServiceId().isEmpty() && state.services().get(task.getServiceId()) == null) {
-                return "task " + task.getId() + " of a service that is gone is left";
+                return "task " + task.getId() + " of a removed service still exists";
             }
         }
         for (Board board : world.boards()) {
@@ -299,6 +283,11 @@ final class Goal {
                     world.invariants().taken());
             if (lacking != null) {
                 return lacking;
+            }
+            if (!agent.runner
+                    .networkKeys()
+                    .equals(Objects.requireNonNull(state.cluster()).getNetworkBootstrapKeysList())) {
+                return board + " does not have the current network keys";
             }
             Set<String> told = new HashSet<>();
             Set<String> runs = new HashSet<>();

@@ -22,11 +22,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the daemons of a run tell each other about networks, by the core that they really have, over the links of the
- * simulation: each tells of the containers that truly run on it. At the end all have to know the same of what is there,
- * and nothing of what is gone.
+ * Runs the production gossip core of each daemon over the simulated network, publishing the containers that run on its
+ * node. At the end, all nodes must agree on the live entries and retain none of the others.
  *
- * <p>Its chance is its own, so that a run is the same with it and without.
+ * <p>It has its own random source, so gossip does not affect the rest of a run.
  */
 final class GossipRules {
     /**
@@ -67,7 +66,7 @@ final class GossipRules {
             wrong = wrong();
         }
         if (!wrong.isEmpty() && world.verdict().first() == null) {
-            var _ = world.verdict().broken("all nodes know the same of networks", wrong);
+            var _ = world.verdict().broken("gossip convergence", wrong);
         }
     }
 
@@ -107,7 +106,7 @@ final class GossipRules {
         return new InetSocketAddress(InetAddress.ofLiteral(host), PORT);
     }
 
-    /** One daemon among the others. */
+    /** The gossip endpoint of one daemon. */
     final class Talker implements Gossip.Listener, Transport {
         private final SimulatedProcess process;
         private final String name;

@@ -12,9 +12,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The rules about the history of a slot: the newest tasks are kept, as many as the limit says, and no more. */
+/** Checks the task history of each slot: the newest tasks are kept, up to the retention limit. */
 final class HistoryRules {
-    private static final String RULE = "task history as configured";
+    private static final String RULE = "task history";
 
     private HistoryRules() {}
 
@@ -39,6 +39,12 @@ final class HistoryRules {
     }
 
     private static @Nullable String wrongRemoval(Change change, Service service, Task removed) {
+        if (Tasks.isJob(service)
+                && Tasks.is(removed, TaskState.COMPLETE)
+                && Tasks.isOfThisRun(service, removed)
+                && removed.getDesiredState() != TaskState.REMOVE) {
+            return "although it records a completion of the current job iteration";
+        }
         List<Task> before = Tasks.inSlot(change.before(), service, removed);
         List<Task> after = Tasks.inSlot(change.after(), service, removed);
         List<Task> stay = after.stream()
@@ -75,8 +81,7 @@ final class HistoryRules {
 
     /** Returns whether a task has ended and tells neither that a job's work is done nor how many restarts are left. */
     private static boolean isPlainHistory(Service service, Task task) {
-        boolean done =
-                Operators.isJob(service) && Tasks.is(task, TaskState.COMPLETE) && Tasks.isOfThisRun(service, task);
+        boolean done = Tasks.isJob(service) && Tasks.is(task, TaskState.COMPLETE) && Tasks.isOfThisRun(service, task);
         boolean counted = task.getSpec().getRestart().getMaxAttempts() > 0 && Tasks.endedByItself(task);
         return Tasks.isTerminal(task) && !done && !counted;
     }

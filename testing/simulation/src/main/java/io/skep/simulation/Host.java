@@ -3,7 +3,7 @@ package io.skep.simulation;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** A machine of a simulated cluster: its name and address, its clock, its disk, and the programs that run on it. */
+/** A simulated machine: its name, address, clocks, disk and processes. */
 final class Host {
     private final String name;
     private final String address;
@@ -20,6 +20,9 @@ final class Host {
 
     /** What each write to its disk takes longer than usual. */
     long diskDelayNanos;
+
+    /** Counts down with each task status report; the one that reaches 0 is lost with its connection. */
+    int reportsUntilLoss;
 
     Host(String name, String address, long bootNanos) {
         this.name = name;

@@ -36,21 +36,21 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must hold after every step of a run.
+ * Checks the safety properties after every step of a run.
  *
- * <p>The first manager that applies an entry defines what the cluster's history is; all rules about the state are
- * checked then, on what changed. Every other manager must come to the same. Beside the state there is what truly
- * happens on the nodes, and what callers were told.
+ * <p>The first manager to apply an entry defines the cluster's history, and the state invariants are checked then, on
+ * the objects that changed. Every other manager must reach the same state. The containers that actually run and the
+ * responses that clients received are checked as well.
  */
 final class Invariants {
-    private static final String HISTORY = "one history";
+    private static final String HISTORY = "consistent history";
 
-    private static final String ORDER = "reads see all writes before them";
-    private static final String BACKWARD = "task states never go back";
-    private static final String SLOTS = "tasks of a slot";
+    private static final String ORDER = "linearizable reads";
+    private static final String BACKWARD = "monotonic task states";
+    private static final String SLOTS = "slot exclusivity";
     private static final String PLACEMENT = "placement";
-    private static final String OWNERS = "one owner";
-    private static final String SECRETS = "secrets where needed";
+    private static final String OWNERS = "unique allocation";
+    private static final String SECRETS = "secret distribution";
 
     private static final int PATIENCE_SECONDS = 59;
 
@@ -83,6 +83,8 @@ final class Invariants {
     private final SlotRules slots;
     private final AllocationRules allocations;
     private final SpreadRules spread;
+    private final FailingNodeRules failingNodes;
+    private final KeyRules keys;
     private final LongUnaryOperator termOfEntry;
     private int commits;
 
@@ -93,6 +95,8 @@ final class Invariants {
         this.slots = new SlotRules(verdict);
         this.allocations = new AllocationRules(verdict);
         this.spread = new SpreadRules(verdict);
+        this.failingNodes = new FailingNodeRules(verdict);
+        this.keys = new KeyRules(verdict);
         this.verdict = verdict;
         this.trace = trace;
         this.time = time;
@@ -143,7 +147,7 @@ final class Invariants {
         if (known != null) {
             if (known != digest) {
                 throw verdict.broken(
-                        HISTORY, manager + " made something else of entry " + index + " than another manager did");
+                        HISTORY, manager + " applied entry " + index + " with a different result than another manager");
             }
             return;
         }
@@ -172,6 +176,8 @@ final class Invariants {
         requests.committed(logged, change);
         checkEvents(commit);
         allocations.check(change);
+        keys.check(change);
+        failingNodes.check(change);
         spread.check(
                 change,
                 commit.events().stream()
@@ -189,7 +195,7 @@ final class Invariants {
         ClusterState known = states.get(restored.version());
         if (known == null && restored.version() > 0) {
             throw verdict.broken(
-                    HISTORY, manager + " restored version " + restored.version() + ", which there never was");
+                    HISTORY, manager + " restored version " + restored.version() + ", which never existed");
         }
         if (known != null) {
             requireSame(manager, restored, known);
@@ -200,7 +206,7 @@ final class Invariants {
     void requireInHistory(String manager, ClusterState found) {
         ClusterState known = found.version() == 0 ? ClusterState.empty() : states.get(found.version());
         if (known == null) {
-            throw verdict.broken(HISTORY, manager + " is at version " + found.version() + ", which there never was");
+            throw verdict.broken(HISTORY, manager + " is at version " + found.version() + ", which never existed");
         }
         requireSame(manager, found, known);
     }
@@ -244,8 +250,8 @@ final class Invariants {
         if (!same) {
             throw verdict.broken(
                     HISTORY,
-                    manager + " has other objects of kind " + kind + " under version " + found.version()
-                            + " than another manager had");
+                    manager + " has different " + kind + " objects at version " + found.version()
+                            + " than another manager");
         }
     }
 
@@ -368,7 +374,7 @@ final class Invariants {
         Task after = event.after();
         if (before == null) {
             if (removedTasks.contains(event.id())) {
-                throw verdict.broken(BACKWARD, "task " + event.id() + " was removed, and is there again");
+                throw verdict.broken(BACKWARD, "task " + event.id() + " reappeared after its removal");
             }
             return;
         }
@@ -395,7 +401,7 @@ final class Invariants {
         if (after.getDesiredStateValue() < before.getDesiredStateValue()) {
             throw verdict.broken(
                     BACKWARD,
-                    "task " + event.id() + " was wanted " + before.getDesiredState() + " and is wanted "
+                    "the desired state of task " + event.id() + " went from " + before.getDesiredState() + " to "
                             + after.getDesiredState());
         }
         if (before.getDesiredState() == TaskState.READY && isWanted(after) && isPatienceOver(after)) {
@@ -416,7 +422,7 @@ final class Invariants {
         if (moved
                 || before.getSlot() != after.getSlot()
                 || !before.getServiceId().equals(after.getServiceId())) {
-            throw verdict.broken(BACKWARD, "task " + event.id() + " changed its place");
+            throw verdict.broken(BACKWARD, "task " + event.id() + " changed its service, slot or node");
         }
     }
 
@@ -546,8 +552,7 @@ final class Invariants {
     private void checkPlacement(Task task) {
         Node node = state.nodes().get(task.getNodeId());
         if (node == null) {
-            throw verdict.broken(
-                    PLACEMENT, "task " + task.getId() + " was placed on " + task.getNodeId() + ", which there is not");
+            throw verdict.broken(PLACEMENT, "task " + task.getId() + " was placed on unknown node " + task.getNodeId());
         }
         if (node.getStatus().getState() != NodeStatus.State.READY
                 || node.getSpec().getAvailability() != Availability.ACTIVE) {
@@ -558,7 +563,7 @@ final class Invariants {
                             + node.getSpec().getAvailability());
         }
         for (String constraint : task.getSpec().getPlacement().getConstraintsList()) {
-            if (!Operators.matches(constraint, node)) {
+            if (!Tasks.matches(constraint, node)) {
                 throw verdict.broken(
                         PLACEMENT,
                         "task " + task.getId() + " was placed on " + node.getId() + " against " + constraint);
@@ -571,7 +576,8 @@ final class Invariants {
                         .noneMatch(wanted -> wanted.getOs().equals(platform.getOs())
                                 && wanted.getArchitecture().equals(platform.getArchitecture()))) {
             throw verdict.broken(
-                    PLACEMENT, "task " + task.getId() + " was placed on " + node.getId() + ", another platform");
+                    PLACEMENT,
+                    "task " + task.getId() + " was placed on " + node.getId() + ", which has the wrong platform");
         }
     }
 
@@ -610,7 +616,7 @@ final class Invariants {
         int limit = atOnce(serviceId);
         wanted.forEach((slot, count) -> {
             if (count > limit) {
-                throw verdict.broken(SLOTS, count + " tasks are wanted in " + slot);
+                throw verdict.broken(SLOTS, count + " tasks have desired state RUNNING in " + slot);
             }
         });
         active.forEach((slot, count) -> {
@@ -653,7 +659,7 @@ final class Invariants {
         }
         if (nanoCpus > node.getDescription().getResources().getNanoCpus()
                 || memoryBytes > node.getDescription().getResources().getMemoryBytes()) {
-            throw verdict.broken(PLACEMENT, nodeId + " has no room for what is placed there");
+            throw verdict.broken(PLACEMENT, "the reservations on " + nodeId + " exceed its resources");
         }
     }
 
@@ -669,7 +675,7 @@ final class Invariants {
                     && !change.getAssignment().getTask().getNodeId().equals(nodeId)) {
                 throw verdict.broken(
                         SECRETS,
-                        manager + " told " + nodeId + " about a task of "
+                        manager + " sent " + nodeId + " a task of "
                                 + change.getAssignment().getTask().getNodeId());
             }
             if (change.getAssignment().hasSecret()) {
@@ -757,7 +763,7 @@ final class Invariants {
             }
         }
         if (count > atOnce(task.getServiceId())) {
-            throw verdict.broken(SLOTS, count + " containers truly run in " + slot);
+            throw verdict.broken(SLOTS, count + " containers run in " + slot);
         }
     }
 
@@ -768,7 +774,7 @@ final class Invariants {
     void misses(String nodeId, Task task, String dependency) {
         if (needed(task).contains(dependency)) {
             throw verdict.broken(
-                    SECRETS, nodeId + " has not been given " + dependency + ", which " + task.getId() + " needs");
+                    SECRETS, nodeId + " did not receive " + dependency + ", which " + task.getId() + " needs");
         }
     }
 
@@ -801,7 +807,7 @@ final class Invariants {
         return "task " + shortened(task.getId()) + " of "
                 + task.getServiceAnnotations().getName() + "." + task.getSlot()
                 + (task.getNodeId().isEmpty() ? "" : " on " + task.getNodeId()) + " "
-                + task.getStatus().getState() + " wanted " + task.getDesiredState() + " v"
+                + task.getStatus().getState() + " desired " + task.getDesiredState() + " v"
                 + task.getSpecVersion().getIndex();
     }
 
@@ -831,6 +837,6 @@ final class Invariants {
             text.append(event.before() == null ? "+ " : event.after() == null ? "- " : "")
                     .append(what);
         }
-        return text.length() == 0 ? "answers only" : text.toString();
+        return text.length() == 0 ? "request outcomes only" : text.toString();
     }
 }

@@ -19,22 +19,21 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what a control plane holds while the cluster is at rest: nobody waits for anything, and nothing is larger than
- * the cluster is.
+ * Checks an idle control plane for leaks: no caller is waiting, and no collection is larger than the cluster warrants.
  *
- * <p>The collections are found by walking through the objects, so one that is added later is counted as well.
+ * <p>Collections are found by reflection, so new ones are covered automatically.
  */
 final class Leaks {
-    private static final String INVARIANT = "nothing leaks";
-    private static final String MEMORY = "a leader remembers what follows from the state";
+    private static final String INVARIANT = "no leaks";
+    private static final String MEMORY = "leader cache consistency";
     private static final int SPARE = 40;
 
     /** Collections of callers that wait, which are empty when nobody asks for anything. */
@@ -64,6 +63,35 @@ final class Leaks {
             "NodeLoads.byId",
             "PortSpace.owners");
 
+    private record NamedField(String name, Field field) {
+        @Nullable
+        Object read(Object object) {
+            try {
+                return field.get(object);
+            } catch (IllegalAccessException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+    }
+
+    /** The reference fields of each control plane class; cached because reflection dominates the walk. */
+    private static final ClassValue<List<NamedField>> FIELDS = new ClassValue<>() {
+        @Override
+        protected List<NamedField> computeValue(Class<?> concrete) {
+            List<NamedField> fields = new ArrayList<>();
+            for (Class<?> type = concrete; type != null && isOurs(type); type = type.getSuperclass()) {
+                for (Field field : type.getDeclaredFields()) {
+                    if (!Modifier.isStatic(field.getModifiers())
+                            && !field.getType().isPrimitive()) {
+                        field.setAccessible(true);
+                        fields.add(new NamedField(type.getSimpleName() + "." + field.getName(), field));
+                    }
+                }
+            }
+            return List.copyOf(fields);
+        }
+    };
+
     private final World world;
 
     Leaks(World world) {
@@ -85,12 +113,12 @@ final class Leaks {
             require(manager, "entries in " + name, contentOf(value).size(), most);
         });
         if (part.consensus.leadership().ready() && !notFound.isEmpty()) {
-            throw new IllegalStateException("this rule knows fields by names that they have not any more: " + notFound);
+            throw new IllegalStateException("the leak check names fields that no longer exist: " + notFound);
         }
         int nodes = world.boards().size();
-        require(manager, "calls under way", part.server.openCalls(), 4 * nodes + 8);
+        require(manager, "open calls", part.server.openCalls(), 4 * nodes + 8);
         require(manager, "timers", part.executor.timers() + part.control.timers(), 4 * nodes + 16);
-        require(manager, "callers of the log", part.consensus.waiting(), 4);
+        require(manager, "pending raft calls", part.consensus.waiting(), 4);
         require(manager, "connections", world.network().connections(), nodes * nodes + 4 * nodes);
     }
 
@@ -113,7 +141,10 @@ final class Leaks {
             Map<String, List<String>> found = memory(loop);
             for (String name : new TreeSet<>(FOLLOWS_FROM_STATE)) {
                 List<String> has = found.getOrDefault(name, List.of());
-                List<String> other = expected.getOrDefault(name, List.of());
+                List<String> other = expected.get(name);
+                if (other == null) {
+                    throw new IllegalStateException("the leak check names a field that no longer exists: " + name);
+                }
                 if (!has.equals(other)) {
                     throw world.verdict()
                             .broken(
@@ -148,7 +179,7 @@ final class Leaks {
         if (first != null) {
             throw world.verdict()
                     .broken(
-                            "a new leader finds nothing to do",
+                            "idle new leader",
                             "a new leader would change " + first.kind() + " " + first.id() + ", and " + manager
                                     + " does not: " + difference(first));
         }
@@ -203,7 +234,12 @@ final class Leaks {
         }
     }
 
-    /** Visits the fields of all objects of ours that can be reached, each object once. */
+    private static boolean isOurs(Class<?> type) {
+        String name = type.getName();
+        return name.startsWith("io.skep.manager.") || name.startsWith("io.skep.control.");
+    }
+
+    /** Visits the fields of all reachable control plane objects, each object once. */
     private static void walk(Object root, BiConsumer<String, Object> visitor) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         ArrayDeque<Object> open = new ArrayDeque<>();
@@ -214,16 +250,11 @@ final class Leaks {
                 continue;
             }
             open.addAll(contentOf(object));
-            for (Class<?> type = object.getClass(); type != null && isOurs(type); type = type.getSuperclass()) {
-                for (Field field : type.getDeclaredFields()) {
-                    if (!Modifier.isStatic(field.getModifiers())
-                            && !field.getType().isPrimitive()) {
-                        String name = field.getDeclaringClass().getSimpleName() + "." + field.getName();
-                        value(field, object).ifPresent(value -> {
-                            visitor.accept(name, value);
-                            open.add(value);
-                        });
-                    }
+            for (NamedField field : FIELDS.get(object.getClass())) {
+                Object value = field.read(object);
+                if (value != null) {
+                    visitor.accept(field.name(), value);
+                    open.add(value);
                 }
             }
         }
@@ -235,20 +266,11 @@ final class Leaks {
             case Collection<?> collection -> collection;
             default -> Set.of();
         };
-        return content.stream().filter(Objects::nonNull).map(Object.class::cast).toList();
-    }
-
-    private static boolean isOurs(Class<?> type) {
-        String name = type.getName();
-        return name.startsWith("io.skep.manager.") || name.startsWith("io.skep.control.");
-    }
-
-    private static Optional<Object> value(Field field, Object object) {
-        field.setAccessible(true);
-        try {
-            return Optional.ofNullable(field.get(object));
-        } catch (IllegalAccessException e) {
-            throw new IllegalStateException(e);
-        }
+        return content.isEmpty()
+                ? List.of()
+                : content.stream()
+                        .filter(Objects::nonNull)
+                        .map(Object.class::cast)
+                        .toList();
     }
 }

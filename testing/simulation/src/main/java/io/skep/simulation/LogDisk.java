@@ -7,15 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one manager has of the log: a snapshot and the entries behind it. What was not synchronised is lost with the
- * power. A manager that begins anew, with nothing, has another one.
+ * A manager's stored log: a snapshot and the entries after it. Unsynced entries are lost in a power failure. A manager
+ * that rejoins without state gets a new instance.
  */
 final class LogDisk {
     /**
-     * The place of a manager in the quorum.
+     * A member of the quorum.
      *
-     * @param disk what it had of the log when it got its vote, or null while it has none: under another one it has
-     *     forgotten what it promised, and what it says does not count
+     * @param disk the log that it had when it became a voter, or null for a learner; with any other log it has
+     *     forgotten its promises, and its responses do not count
      */
     record Seat(
             String nodeId,
@@ -24,15 +24,15 @@ final class LogDisk {
             @Nullable LogDisk disk) {}
 
     /**
-     * An entry.
+     * A log entry.
      *
-     * @param data what the state machine gets, or null
-     * @param seats the quorum from this entry on, or null
+     * @param data the state machine command, or null
+     * @param seats the membership from this entry on, or null
      */
     record Entry(
             long term, @Nullable ByteString data, @Nullable List<Seat> seats) {}
 
-    /** A state as of an entry, with the quorum of then. */
+    /** The state and the membership as of one entry. */
     record Snapshot(long index, long term, StateMachine.Snapshot state, List<Seat> seats) {}
 
     long term;

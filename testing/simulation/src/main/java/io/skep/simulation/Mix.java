@@ -40,15 +40,15 @@ import java.util.Random;
 import java.util.SplittableRandom;
 
 /**
- * What one run is made of (swarm testing). With one distribution for all seeds every run has a little of everything,
- * and no feature is used hard. So each seed picks a focus, leaves out many kinds of operations and faults altogether,
- * and makes each feature of services and nodes absent, rare or common.
+ * The workload mix of one run (swarm testing). With a single distribution, every run has a little of everything and
+ * stresses nothing. So each seed picks a focus, omits many kinds of operations and faults, and makes each service and
+ * node feature absent, rare or common.
  */
 final class Mix {
     /** The one distribution of plans that are not varied; their traces stay as they were recorded. */
     static final Mix UNIFORM = new Mix();
 
-    /** What a run does most: the first kind of operation is also what it begins with. */
+    /** The dominant actions of a run; the first one also opens the run. */
     enum Focus {
         EVERYTHING(CREATE_SERVICE),
         UPDATES(CREATE_SERVICE, UPDATE_SERVICE, CHANGE_POLICIES, ROLL_BACK_SERVICE, HAND_OVER),
@@ -67,7 +67,7 @@ final class Mix {
         }
     }
 
-    /** What services, networks and nodes may have. */
+    /** Optional features of services, networks and nodes. */
     enum Feature {
         /** No constraints, reservations or limits of replicas, so that every task finds a node. */
         FITS_ANYWHERE,
@@ -108,7 +108,7 @@ final class Mix {
     /** Whether more requests are made than the cluster remembers. */
     final boolean flood;
 
-    /** Whether the run ends with the loss of machines: see {@link Farewell}. */
+    /** Whether the run ends with the loss of machines: see {@code Farewell}. */
     final boolean farewell;
 
     private final Map<Deed.Kind, Integer> weights = new EnumMap<>(Deed.Kind.class);
@@ -116,7 +116,7 @@ final class Mix {
 
     private Mix() {
         focus = Focus.EVERYTHING;
-        images = SimulatedRunner.IMAGES;
+        images = SimulatedImages.IMAGES;
         taskManagers = false;
         files = false;
         smallPools = false;
@@ -132,12 +132,15 @@ final class Mix {
         smallPools = random.nextInt(focus == Focus.ALLOCATION ? 2 : 8) == 0;
         flood = focus == Focus.REQUESTS && random.nextInt(4) == 0;
         farewell = focus == Focus.NODES || random.nextInt(4) == 0;
-        List<String> chosen = new ArrayList<>(List.of(SimulatedRunner.GOOD));
-        SimulatedRunner.IMAGES.stream().filter(image -> random.nextBoolean()).forEach(chosen::add);
+        List<String> chosen = new ArrayList<>(List.of(SimulatedImages.GOOD));
+        SimulatedImages.IMAGES.stream().filter(image -> random.nextBoolean()).forEach(chosen::add);
         images = List.copyOf(chosen);
         // Some runs are all operators, some are mostly bad luck.
         int faultWeight = random.nextInt(4);
         for (Deed.Kind kind : Deed.Kind.values()) {
+            if (kind.isSupplementary()) {
+                continue;
+            }
             boolean leftOut = focus != Focus.EVERYTHING && random.nextBoolean();
             int weight = leftOut ? 0 : kind.weight() * (kind.isFault() ? faultWeight : 2);
             weights.put(kind, weight + (focus.kinds.contains(kind) ? FOCUS_WEIGHT * random.nextInt(1, 4) : 0));
@@ -186,6 +189,7 @@ final class Mix {
 
     @Override
     public String toString() {
-        return focus + (taskManagers ? "" : ", foreign agents") + (smallPools ? ", small pools" : "") + ", " + percents;
+        return focus + (taskManagers ? "" : ", third-party agents") + (smallPools ? ", small pools" : "") + ", "
+                + percents;
     }
 }

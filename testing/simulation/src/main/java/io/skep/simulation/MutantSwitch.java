@@ -1,8 +1,7 @@
 package io.skep.simulation;
 
 /**
- * What mutated classes call at each place where they have a mutant: it counts how often each is reached, and turns one
- * of them on. For one thread.
+ * The hook that mutated classes call at each mutation point: counts the hits and activates one mutant. Not thread-safe.
  */
 public final class MutantSwitch {
     static final int NONE = -1;
@@ -29,7 +28,7 @@ public final class MutantSwitch {
     /** Returns whether a statement runs: its mutant leaves it out. */
     public static boolean runs(int mutant) {
         if (--stepsLeft < 0) {
-            throw new AssertionError("an endless loop");
+            throw new AssertionError("infinite loop");
         }
         reached[mutant]++;
         return mutant != active;

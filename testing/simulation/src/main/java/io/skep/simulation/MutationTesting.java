@@ -45,13 +45,13 @@ final class MutationTesting {
     private static final int STEPS_FACTOR = 30;
 
     /**
-     * What to try.
+     * The options of a mutation test.
      *
-     * @param sample how many mutants
-     * @param start the first seed, which also draws the sample
-     * @param seeds how many seeds are run without a mutant
-     * @param tries how many of them a mutant must survive
-     * @param only a regular expression that is found in the names of the mutants to draw from
+     * @param sample the number of mutants
+     * @param start the first seed, which also selects the sample
+     * @param seeds the number of baseline seeds
+     * @param tries the number of seeds that a mutant must survive
+     * @param only a regular expression that selects mutants by name
      */
     record Settings(int sample, long start, int seeds, int tries, String only) {}
 
@@ -97,7 +97,7 @@ final class MutationTesting {
             process.inputReader(StandardCharsets.UTF_8).lines().forEach(out);
             return process.waitFor();
         } finally {
-            Planting.delete(folder);
+            TempDirectories.delete(folder);
         }
     }
 
@@ -111,8 +111,7 @@ final class MutationTesting {
         }
         try (FileSystem jar = Files.isDirectory(location) ? null : FileSystems.newFileSystem(location)) {
             Path root = jar == null ? location : jar.getPath("/");
-            try (Stream<Path> files =
-                    Files.walk(root.resolve(module.getPackageName().replace('.', '/')))) {
+            try (Stream<Path> files = Files.walk(root.resolve("io/skep"))) {
                 for (Path file : files.filter(each -> each.toString().endsWith(".class"))
                         .sorted()
                         .toList()) {
@@ -147,8 +146,7 @@ final class MutationTesting {
                         reached,
                         Arrays.stream(reached).asLongStream().sum()));
             } else {
-                out.println("seed " + plan.seed() + " fails without a mutant, and is left out: "
-                        + Simulate.describe(result));
+                out.println("seed " + plan.seed() + " fails without a mutant and is skipped: " + result.describe());
             }
         }
         List<Integer> reached = draw();

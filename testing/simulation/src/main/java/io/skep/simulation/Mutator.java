@@ -44,7 +44,7 @@ final class Mutator {
 
     byte[] mutate(byte[] original) {
         ClassModel model = classFile.parse(original);
-        String source = model.thisClass().asInternalName().replaceAll("^io/skep/|\\$.*", "");
+        String source = model.thisClass().asInternalName().replaceAll("^io/skep/(\\w+/)(?:\\w+/)*(\\w+).*", "$1$2");
         return classFile.transformClass(model, (type, member) -> {
             if (member instanceof MethodModel method && !method.methodName().equalsString("<clinit>")) {
                 boolean constructs = method.methodName().equalsString("<init>");

@@ -23,12 +23,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules about what leads to a task from elsewhere: the addresses of tasks, services and nodes, and published ports.
- * At each step they are where they may be; at rest those behind which tasks run are what the service asks for, and who
- * lacks one lacks it for a reason that still holds.
+ * Checks the addresses of tasks, services and nodes, and published ports. After each step they must be valid. After
+ * convergence, running tasks must have those of their service, and any missing address needs a reason that still holds.
  */
 final class NetworkRules {
-    private static final String RULE = "addresses and ports as asked";
+    private static final String RULE = "valid allocation";
     private static final int IPV4_BITS = 32;
 
     /** A subnet, and the range of it from which addresses are given. */
@@ -134,8 +133,8 @@ final class NetworkRules {
                 .noneMatch(config -> Subnet.of(config).gives(number(bare(address))))) {
             throw verdict.broken(
                     RULE,
-                    owner + " has address " + address + " in network "
-                            + network.getSpec().getAnnotations().getName() + ", which cannot give it");
+                    owner + " has address " + address + ", which is not allocatable in network "
+                            + network.getSpec().getAnnotations().getName());
         }
     }
 
@@ -152,8 +151,7 @@ final class NetworkRules {
         for (String address : addresses(task)) {
             String other = inUse.put(address, task.getId());
             if (other != null && !other.equals(task.getId()) && !outOfSight.contains(other)) {
-                throw verdict.broken(
-                        RULE, "containers of " + other + " and " + task.getId() + " truly run at " + address);
+                throw verdict.broken(RULE, "containers of " + other + " and " + task.getId() + " both use " + address);
             }
         }
     }
@@ -224,7 +222,7 @@ final class NetworkRules {
         for (String id : needed) {
             Network network = state.networks().get(id);
             if (network != null && !isFull(network, taken)) {
-                return node.getId() + " has no address in network " + id + ", which has some left";
+                return node.getId() + " has no address in network " + id + ", which has free addresses";
             }
         }
         return null;

@@ -1,15 +1,20 @@
 package io.skep.simulation;
 
 import io.skep.agent.TaskRunner;
+import io.skep.wire.EncryptionKey;
 import java.util.Collection;
+import java.util.List;
 
-/** What runs the tasks of a simulated node during one life of its daemon, with what the rules ask of it. */
+/** The task runner of one daemon process, with the accessors that the checks need. */
 interface NodeTasks extends TaskRunner {
     /** Returns the ids of the tasks of which anything is on the node. */
     Collection<String> tasks();
 
     /** Returns the ids of the secrets and configs that the node has. */
     Collection<String> dependencies();
+
+    /** Returns the gossip and IPsec keys that the node uses. */
+    List<EncryptionKey> networkKeys();
 
     /** The daemon ended without warning. */
     void crash();

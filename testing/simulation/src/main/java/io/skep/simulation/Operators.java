@@ -44,13 +44,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Users of a simulated cluster: they ask random managers for random things, from what that manager shows them, send
- * commands again through others, and hold each answer against what truly happened.
+ * Simulated clients: they send random commands to random managers based on that manager's state, retry through other
+ * managers, and check each response against the committed history.
  */
 final class Operators {
     private static final int SERVICES_MAX = 8;
@@ -60,6 +61,9 @@ final class Operators {
     private static final int NODES_MIN = 2;
     private static final int ATTACHMENTS_MAX = 6;
     private static final int FLOOD_REQUESTS = RequestRules.REMEMBERED + 100;
+    /** The request timeout of a manager, 15 s, and one second for scheduling. */
+    private static final long RESPONSE_NANOS_MAX = 16_000_000_000L;
+
     private static final int AT_ONCE = 4;
     private static final int AT_ONCE_NANOS = 40_000_000;
 
@@ -110,19 +114,6 @@ final class Operators {
         return reads;
     }
 
-    /** Returns whether a node is one that the constraint asks for; understands those that are used here. */
-    static boolean matches(String constraint, Node node) {
-        boolean equal = constraint.contains("==");
-        String[] parts = constraint.split("[=!]=", 2);
-        String actual = switch (parts[0]) {
-            case "node.labels.zone" -> node.getSpec().getAnnotations().getLabelsOrDefault("zone", "");
-            case "node.role" -> node.getRole() == NodeRole.MANAGER ? "manager" : "worker";
-            case "node.hostname" -> node.getDescription().getHostname();
-            default -> throw new IllegalArgumentException("an unknown constraint: " + constraint);
-        };
-        return actual.equalsIgnoreCase(parts[1]) == equal;
-    }
-
     void perform(Deed deed) {
         Random random = new Random(deed.seed());
         Board.@Nullable ManagerPart manager = Wishes.pick(world.managersThatRun(), random);
@@ -157,7 +148,7 @@ final class Operators {
         if (haveNames && deed.kind() != Deed.Kind.CHANGE_RULES && people.nextInt(4) > 0) {
             Callers.sign(command, people);
         }
-        Command request = command.setRequestId("r" + deed.atNanos() + "-" + (deed.seed() & 0xFFFF))
+        Command request = command.setRequestId("r" + deed.atNanos() + "-" + Long.toHexString(deed.seed()))
                 .build();
         sent.add(request);
         askAs(manager, request, deed.kind().name());
@@ -176,7 +167,7 @@ final class Operators {
     private void flood() {
         for (Board.ManagerPart manager : world.managersThatRun()) {
             if (manager.consensus == world.quorum().leader()) {
-                world.trace().say("asks", manager.name(), () -> FLOOD_REQUESTS + " requests");
+                world.trace().say("request", manager.name(), () -> FLOOD_REQUESTS + " requests");
                 Command.Builder command = Command.newBuilder()
                         .setUpdateAccess(UpdateAccess.newBuilder()
                                 .setGrant(AccessRule.newBuilder()
@@ -209,7 +200,7 @@ final class Operators {
             Permissions.require(manager.store.state(), command);
         } catch (CommandException e) {
             refused++;
-            world.trace().say("refused", manager.name(), () -> "at the door: " + what + ": " + e.text());
+            world.trace().say("refused", manager.name(), () -> "by the API: " + what + ": " + e.text());
             return;
         }
         world.invariants().callers().asks(command);
@@ -223,40 +214,43 @@ final class Operators {
     }
 
     void execute(Board.ManagerPart manager, Command command, String what, Runnable then) {
-        world.trace().say("asks", manager.name(), () -> what + " " + command.getRequestId());
+        world.trace().say("request", manager.name(), () -> what + " " + command.getRequestId());
         boolean first = asked.add(command.getRequestId());
         boolean doneBefore = world.invariants().requests().isCarriedOut(command.getRequestId());
         if (!first && !doneBefore) {
             askedAtOnce.add(command.getRequestId());
         }
         manager.process.run(() -> {
-            var _ = manager.plane.execute(command).whenComplete((executed, failure) -> {
-                try {
-                    if (executed != null) {
-                        acknowledged++;
-                        world.trace()
-                                .say(
-                                        "done",
-                                        manager.name(),
-                                        () -> command.getRequestId() + " in version " + executed.version());
-                        world.invariants().requests().acknowledged(manager.name(), command.getRequestId(), executed);
-                        world.invariants()
-                                .acknowledged(
-                                        manager.name(),
-                                        executed.version(),
-                                        manager.store.state().version());
-                        then.run();
-                    } else {
-                        failed(
-                                manager,
-                                command.getRequestId(),
-                                failure,
-                                doneBefore || !askedAtOnce.contains(command.getRequestId()));
-                    }
-                } catch (RuntimeException e) {
-                    world.verdict().unexpected(e);
-                }
-            });
+            var _ = withinTimeout(manager, command.getRequestId(), manager.plane.execute(command))
+                    .whenComplete((executed, failure) -> {
+                        try {
+                            if (executed != null) {
+                                acknowledged++;
+                                world.trace()
+                                        .say(
+                                                "done",
+                                                manager.name(),
+                                                () -> command.getRequestId() + " in version " + executed.version());
+                                world.invariants()
+                                        .requests()
+                                        .acknowledged(manager.name(), command.getRequestId(), executed);
+                                world.invariants()
+                                        .acknowledged(
+                                                manager.name(),
+                                                executed.version(),
+                                                manager.store.state().version());
+                                then.run();
+                            } else {
+                                failed(
+                                        manager,
+                                        command.getRequestId(),
+                                        failure,
+                                        doneBefore || !askedAtOnce.contains(command.getRequestId()));
+                            }
+                        } catch (RuntimeException e) {
+                            world.verdict().unexpected(e);
+                        }
+                    });
         });
     }
 
@@ -289,10 +283,28 @@ final class Operators {
         }
     }
 
+    /** Requires a response or an error within the request timeout, unless the manager stops first. */
+    private <T> CompletableFuture<T> withinTimeout(
+            Board.ManagerPart manager, String request, CompletableFuture<T> response) {
+        VirtualTime.Event timeout = world.time()
+                .afterNanos(
+                        RESPONSE_NANOS_MAX,
+                        () -> manager.process.run(() -> {
+                            if (!response.isDone()) {
+                                throw world.verdict()
+                                        .broken(
+                                                "request timeout",
+                                                manager.name() + " did not respond to " + request + " in time");
+                            }
+                        }));
+        var _ = response.whenComplete((result, failure) -> timeout.cancel());
+        return response;
+    }
+
     private void read(Board.ManagerPart manager) {
         long mustSee = world.invariants().versionSeen();
         manager.process.run(() -> {
-            var _ = manager.plane.read().whenComplete((state, failure) -> {
+            var _ = withinTimeout(manager, "a read", manager.plane.read()).whenComplete((state, failure) -> {
                 try {
                     if (state != null) {
                         reads++;
@@ -333,7 +345,7 @@ final class Operators {
             case RUN_JOB_AGAIN -> {
                 Service job = Wishes.pick(
                         Wishes.sorted(state, Kind.SERVICE).stream()
-                                .filter(Operators::isJob)
+                                .filter(Tasks::isJob)
                                 .toList(),
                         random);
                 yield job == null
@@ -466,7 +478,7 @@ final class Operators {
                         .setClusterVersion(cluster.getMeta().getVersion())
                         .setSpec(spec));
             }
-            default -> throw new IllegalArgumentException(kind + " is nothing that operators do");
+            default -> throw new IllegalArgumentException(kind + " is not an operation");
         };
     }
 
@@ -474,10 +486,6 @@ final class Operators {
         return Wishes.sorted(state, Kind.TASK).stream()
                 .filter(task -> task.getSpec().hasAttachment())
                 .toList();
-    }
-
-    static boolean isJob(Service service) {
-        return service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob();
     }
 
     private static Command.Builder update(Service service, Consumer<ServiceSpec.Builder> edit) {

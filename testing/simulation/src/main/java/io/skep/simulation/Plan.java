@@ -3,19 +3,20 @@ package io.skep.simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.SplittableRandom;
 
 /**
- * A whole run, as its seed makes it: how large the cluster is, and what is done to it when.
+ * The complete description of a run: the cluster size, and the timed operations and faults.
  *
- * @param seed decides everything
- * @param managers how many there are at first
- * @param workers how many there are at first
- * @param heartbeatSeconds how often nodes are to send a heartbeat
- * @param snapshotEntries after how many entries a manager replaces its log by a snapshot
- * @param serialised whether messages are written and read on their way
- * @param faultsEndNanos when nothing bad is done any more
- * @param varied whether the seed also decides the {@link Mix}
- * @param deeds what is done, in order
+ * @param seed the source of all randomness
+ * @param managers the initial number of managers
+ * @param workers the initial number of workers
+ * @param heartbeatSeconds the heartbeat period of nodes
+ * @param snapshotEntries the number of entries between snapshots
+ * @param serialised whether messages are serialised in transit
+ * @param faultsEndNanos the time at which all faults end
+ * @param varied whether the seed also determines the {@link Mix}
+ * @param deeds the actions, in time order
  */
 record Plan(
         long seed,
@@ -33,6 +34,8 @@ record Plan(
     private static final int GOSSIP_ONE_IN = 4;
     private static final int CALLERS_ONE_IN = 4;
     private static final int CALLERS_AT = 2;
+    private static final int ROTATION_ONE_IN = 5;
+    private static final long JOB_RUNNING_NANOS = 500_000_000;
     private static final long OPENING_STEP_NANOS = 50_000_000;
 
     /** How soon one deed of a burst follows another: within a commit, within the start of a task, within a delay. */
@@ -73,6 +76,7 @@ record Plan(
         if (Math.floorMod(seed, CALLERS_ONE_IN) == CALLERS_AT) {
             addRules(deeds, seed, length);
         }
+        addSupplementaryFaults(deeds, mix, seed, length);
         deeds.sort((a, b) -> Long.compare(a.atNanos(), b.atNanos()));
         return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, true, deeds);
     }
@@ -84,6 +88,25 @@ record Plan(
         for (int i = 0; i < count; i++) {
             long at = BEGIN_NANOS + (long) (random.nextDouble() * length);
             deeds.add(new Deed(at, Deed.Kind.CHANGE_RULES, random.nextLong()));
+        }
+    }
+
+    private static void addSupplementaryFaults(List<Deed> deeds, Mix mix, long seed, long length) {
+        SplittableRandom random = new SplittableRandom(~seed);
+        for (int left = random.nextBoolean() ? random.nextInt(8) : 0; left > 0; left--) {
+            deeds.add(new Deed(BEGIN_NANOS + random.nextLong(length), Deed.Kind.LOSE_REPORT, random.nextLong()));
+        }
+        if (random.nextInt(ROTATION_ONE_IN) == 0) {
+            deeds.add(new Deed(BEGIN_NANOS + random.nextLong(length), Deed.Kind.ROTATE_KEYS, random.nextLong()));
+        }
+        if (mix.focus == Mix.Focus.JOBS && random.nextBoolean()) {
+            for (Deed deed : List.copyOf(deeds)) {
+                long at = deed.atNanos() + JOB_RUNNING_NANOS;
+                boolean startsJob = deed.kind() == Deed.Kind.CREATE_JOB || deed.kind() == Deed.Kind.RUN_JOB_AGAIN;
+                if (startsJob && at < BEGIN_NANOS + length && random.nextInt(3) == 0) {
+                    deeds.add(new Deed(at, Deed.Kind.ISOLATE_JOB, random.nextLong()));
+                }
+            }
         }
     }
 

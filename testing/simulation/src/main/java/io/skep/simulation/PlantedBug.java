@@ -4,54 +4,61 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * A bug that the simulation has to find: a few words of a source file, and what a mistake would have made of them.
+ * A bug that the simulation must detect, defined as a replacement in a source file.
  *
- * @param name what is wrong then
- * @param rule which rule it breaks
- * @param source the room and the class that it is in
- * @param right the text as it is, which is there once
- * @param wrong the text with the mistake
+ * @param name the faulty behaviour
+ * @param rule the invariant that it violates
+ * @param source the module and the simple name of the class, as {@code module/Class}
+ * @param right the correct code, which occurs exactly once; whitespace and line comments are ignored
+ * @param wrong the faulty code
  */
 record PlantedBug(String name, String rule, String source, String right, String wrong) {
+    private static final Pattern TOKEN = Pattern.compile("\\w+|\\S");
+    private static final String BETWEEN_TOKENS = "(?:\\s++|//[^\\n]*+)*+";
+
     static final List<PlantedBug> ALL = List.of(
             new PlantedBug(
-                    "followers take the time of a change from elsewhere",
-                    "one history",
+                    "followers ignore the timestamp of an entry",
+                    "consistent history",
                     "store/Store",
                     "new Transaction(after, logged.getAt())",
                     "new Transaction(after, com.google.protobuf.Timestamp.getDefaultInstance())"),
             new PlantedBug(
-                    "the answer to a request is not remembered",
-                    "acknowledged is done, once",
+                    "request outcomes are not recorded",
+                    "exactly-once requests",
                     "control/ControlLoop",
-                    "if (!requestId.isEmpty() && mustRunOnce(command))",
-                    "if (requestId.isEmpty() && mustRunOnce(command))"),
+                    "if (!requestId.isEmpty() &&",
+                    "if (requestId.isEmpty() &&"),
             new PlantedBug(
-                    "the leader leaves it to other managers who may do what",
-                    "nobody does what they may not",
+                    "the leader skips authorization",
+                    "authorization",
                     "control/CommandHandler",
                     "Permissions.require(transaction.state(), command);",
                     ""),
             new PlantedBug(
-                    "a read does not ask the leader",
-                    "reads see all writes before them",
+                    "reads skip the read barrier",
+                    "linearizable reads",
                     "manager/CommandRouter",
                     "return consensus.readBarrier().thenApply(passed -> store.state());",
                     "return CompletableFuture.completedFuture(store.state());"),
             new PlantedBug(
-                    "a report that comes late is taken over",
-                    "task states never go back",
+                    "a stale status report is applied",
+                    "monotonic task states",
                     "control/TaskReports",
-                    "boolean behind = status.getStateValue() < task.getStatus().getStateValue();",
-                    "boolean behind = false;"),
+                    "status.getStateValue() < task.getStatus().getStateValue();",
+                    "false;"),
             new PlantedBug(
-                    "a replacement waits for nobody to stop",
-                    "tasks of a slot",
+                    "a replacement does not wait for the old task to stop",
+                    "slot exclusivity",
                     "control/TaskStates",
-                    "if (isTerminal(task)\n",
-                    "if (!task.getId().isEmpty()\n"),
+                    "if (isTerminal(task) ||",
+                    "if (!task.getId().isEmpty() ||"),
             new PlantedBug(
                     "reserved memory is not counted",
                     "placement",
@@ -59,176 +66,215 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "freeMemoryBytes -= sign * reserved.getMemoryBytes();",
                     ""),
             new PlantedBug(
-                    "an address is given to the next without a look whether it is free",
-                    "one owner",
+                    "the scheduler does not avoid nodes where tasks fail",
+                    "placement",
+                    "control/GroupPlacement",
+                    "failing.put(load, count);",
+                    ""),
+            new PlantedBug(
+                    "an address that is in use is allocated again",
+                    "unique allocation",
                     "control/AddressPool",
                     "while (owners.containsKey(offset))",
                     "while (RESERVED.equals(owners.get(offset)))"),
             new PlantedBug(
-                    "a node is sent the secrets of tasks that are over",
-                    "secrets where needed",
+                    "a node receives the secrets of terminated tasks",
+                    "secret distribution",
                     "manager/AssignmentSet",
                     "if (!over) {",
                     "if (!task.getId().isEmpty()) {"),
             new PlantedBug(
-                    "a job that is never to be restarted is",
-                    "restarts as asked",
+                    "a job with restart condition none is restarted",
+                    "restart policy",
                     "control/RestartSupervisor",
-                    "if (condition == RestartCondition.NONE\n",
-                    "if ((condition == RestartCondition.NONE && !TaskStates.isJob(service))\n"),
+                    "if (condition == RestartCondition.NONE ||",
+                    "if ((condition == RestartCondition.NONE && !TaskStates.isJob(service)) ||"),
             new PlantedBug(
-                    "a part of a job that is done is forgotten with the history",
-                    "restarts as asked",
+                    "a completed job task is removed with the history",
+                    "task history",
                     "control/TaskReaper",
                     "(TaskStates.isTerminal(task) && !isWorkDone(task, service))",
                     "TaskStates.isTerminal(task)"),
             new PlantedBug(
-                    "an update is called over before its last tasks run",
-                    "an update is over when it is done",
+                    "an update completes before its last tasks run",
+                    "update completion",
                     "control/Updater",
                     "if (!toDo.isEmpty() || !inHand.isEmpty() || awaitReplaced(transaction.state(), service)) {",
                     "if (!toDo.isEmpty()) {"),
             new PlantedBug(
-                    "a network gives away the address of its gateway",
-                    "addresses and ports as asked",
+                    "the gateway address is allocated to a task",
+                    "valid allocation",
                     "control/AddressPool",
-                    "        if (offset >= 0) {\n            own(offset, RESERVED);",
-                    "        if (offset < 0) {\n            own(offset, RESERVED);"),
+                    "if (offset >= 0) { own(offset, RESERVED);",
+                    "if (offset < 0) { own(offset, RESERVED);"),
             new PlantedBug(
-                    "tasks stay as they are when the published ports of their service change",
-                    "the wanted state is reached",
+                    "tasks are not replaced when only the published ports change",
+                    "convergence",
                     "control/TaskFreshness",
-                    "if (task.hasEndpoint()\n",
-                    "if (task.getId().isEmpty()\n"),
+                    "if (servesElsewhere(service, task)) { return true;",
+                    "if (task.getSpec().equals(service.getSpec().getTask())) { return false;"),
             new PlantedBug(
-                    "who waits for an address is not tried again when one is free",
-                    "the wanted state is reached",
+                    "allocation is not retried when an address is released",
+                    "convergence",
                     "control/Allocator",
-                    "dirtyTasks.addAll(waitingTasks);\n            dirtyNodes",
+                    "dirtyTasks.addAll(waitingTasks); dirtyNodes",
                     "dirtyNodes"),
             new PlantedBug(
-                    "secrets are not taken back",
-                    "the wanted state is reached",
+                    "secrets are not removed from a node",
+                    "convergence",
                     "manager/AssignmentSet",
-                    "if (over) {\n                release(before, changes);",
-                    "if (before.getId().isEmpty()) {\n                release(before, changes);"),
+                    "if (over) { release(before, changes);",
+                    "if (before.getId().isEmpty()) { release(before, changes);"),
             new PlantedBug(
-                    "a silent machine is waited for too long",
-                    "a lost machine is noticed in time, and no other",
+                    "a new session does not resend task statuses",
+                    "convergence",
+                    "agent/Session",
+                    "statuses.resendAll();",
+                    ""),
+            new PlantedBug(
+                    "rotated network keys are not sent to nodes",
+                    "convergence",
+                    "manager/Dispatcher",
+                    "|| !before.getNetworkBootstrapKeysList().equals(after.getNetworkBootstrapKeysList())",
+                    ""),
+            new PlantedBug(
+                    "a key rotation drops the newest key",
+                    "network keys",
+                    "control/NetworkKeys",
+                    "Comparator.comparingLong(EncryptionKey::getLamportTime)",
+                    "Comparator.comparingLong(EncryptionKey::getLamportTime).reversed()"),
+            new PlantedBug(
+                    "requests never time out",
+                    "request timeout",
+                    "manager/CommandRouter",
+                    "expired.forEach(Call::expire);",
+                    ""),
+            new PlantedBug(
+                    "host-mode ports of two services conflict",
+                    "command effects",
+                    "control/ServiceCommands",
+                    "if (same && !(oursHost && theirsHost))",
+                    "if (same)"),
+            new PlantedBug(
+                    "an unreachable node is detected too late",
+                    "failure detection",
                     "manager/Dispatcher",
                     "Duration.ofMillis(4200)",
                     "Duration.ofMillis(9200)"),
             new PlantedBug(
-                    "calls that were answered are kept",
-                    "nothing leaks",
-                    "manager/CommandRouter",
-                    "                open.remove(this);",
-                    ""),
+                    "completed requests are retained", "no leaks", "manager/CommandRouter", "open.remove(this);", ""),
             new PlantedBug(
-                    "the addresses of a task that ended are not given back",
-                    "a leader remembers what follows from the state",
+                    "the addresses of a terminated task are not released",
+                    "leader cache consistency",
                     "control/Allocator",
                     "somethingReleased |= release(before.getNetworksList(), kept, taskOwner(event.id()));",
                     ""),
             new PlantedBug(
-                    "the entries of a node that is gone are kept",
-                    "all nodes know the same of networks",
+                    "the gossip entries of a departed node are retained",
+                    "gossip convergence",
                     "gossip/Tables",
-                    "for (Network network : networks.values()) {\n            forget(network, peer.node.name, end);",
-                    "for (Network network : networks.values()) {"),
+                    "forget(network, peer.node.name, end);",
+                    ""),
             new PlantedBug(
-                    "a report about a task that is gone is not expected",
+                    "a status report for a removed task throws",
                     "no unexpected failure",
                     "control/TaskReports",
                     "if (task == null || !update.hasStatus())",
                     "if (!update.hasStatus())"),
             new PlantedBug(
-                    "a snapshot loses the answers to requests",
-                    "acknowledged is done, once",
+                    "a snapshot loses request outcomes",
+                    "exactly-once requests",
                     "store/SnapshotCodec",
                     "if (result != null) {",
                     "if (result == null) {"),
             new PlantedBug(
-                    "an update from a stale version is taken",
-                    "commands do what they say",
+                    "an update with a stale version is accepted",
+                    "command effects",
                     "control/Lookups",
                     ".getVersion().getIndex() != version.getIndex()",
                     ".getVersion().getIndex() < version.getIndex()"),
             new PlantedBug(
-                    "an update does not wait for its delay",
-                    "updates as configured",
+                    "an update ignores its delay",
+                    "update policy",
                     "control/Updater",
                     "inHand.size() + pausesUntil.size() < parallelism",
                     "inHand.size() < parallelism"),
             new PlantedBug(
-                    "an update that starts first stops first",
-                    "tasks stop for a reason",
+                    "a start-first update stops the old task first",
+                    "justified task stops",
                     "control/Updater",
                     "stopFirst ? null : best(runnable)",
                     "null"),
             new PlantedBug(
-                    "one task too few is kept as history",
-                    "task history as configured",
+                    "the task history is one task too short",
+                    "task history",
                     "control/TaskReaper",
                     "long surplus = tasks.size() - limit;",
                     "long surplus = tasks.size() - limit + 1;"),
             new PlantedBug(
                     "a job does not count its running tasks",
-                    "jobs as asked",
+                    "job execution",
                     "control/JobOrchestrator",
                     "job.getMaxConcurrent() - running",
                     "job.getMaxConcurrent()"),
             new PlantedBug(
-                    "a dynamic port changes with every update of the ports",
-                    "allocations are stable",
+                    "a dynamic port changes with every port update",
+                    "stable allocation",
                     "control/Allocator",
-                    "if (same && !usedAgain && ",
-                    "if (same && usedAgain && "),
+                    "if (same && !usedAgain &&",
+                    "if (same && usedAgain &&"),
             new PlantedBug(
                     "a restarted agent forgets that its tasks have containers",
-                    "a node runs its tasks as told, and tells the truth",
+                    "agent task lifecycle",
                     "agent/ManagedTask",
                     "this.touched = isAtLeast(TaskState.PREPARING);",
                     ""),
             new PlantedBug(
-                    "a pending task keeps a reason that no longer holds",
-                    "a new leader finds nothing to do",
+                    "a pending task keeps a stale reason",
+                    "idle new leader",
                     "control/Scheduler",
-                    "may change.\n            roomChanged = true;",
-                    "may change."),
+                    "countOfService(after.getServiceId(), load, 1); } loads.changed(load); roomChanged = true;",
+                    "countOfService(after.getServiceId(), load, 1); } loads.changed(load);"),
             new PlantedBug(
-                    "a leader at rest takes one step after the other",
-                    "time goes on",
+                    "an idle leader keeps running steps",
+                    "no livelock",
                     "control/ControlLoop",
                     "settle(transaction, now) ? earliestWake() : now",
                     "settle(transaction, now) ? now : now"));
 
-    String room() {
-        return source.substring(0, source.indexOf('/'));
-    }
-
-    /** Returns where the class is, below the folder of sources or classes of its room. */
-    String path() {
-        return "io/skep/" + source;
-    }
-
     /**
-     * Returns the source file with the mistake in it.
+     * Returns the source file with the bug applied.
      *
-     * @param home the folder with all rooms
-     * @throws IllegalStateException when the file has changed, and the bug has to be planted anew
+     * @param home the root of the source tree
+     * @throws IllegalStateException if the source has changed so that the bug no longer applies
      */
     String planted(Path home) throws IOException {
-        Path file = home.resolve(room().equals("gossip") ? "runtime" : "cluster")
-                .resolve(room())
-                .resolve("src/main/java")
-                .resolve(path() + ".java");
+        Path file = file(home);
         String text = Files.readString(file);
-        int at = text.indexOf(right);
-        if (at < 0 || text.indexOf(right, at + 1) >= 0) {
-            throw new IllegalStateException("the bug \"" + name + "\" needs another place, as " + file
-                    + (at < 0 ? " has not" : " has twice") + ": " + right);
+        Pattern code = Pattern.compile(TOKEN.matcher(right)
+                .results()
+                .map(token -> Pattern.quote(token.group()))
+                .collect(Collectors.joining(BETWEEN_TOKENS)));
+        List<MatchResult> matches = code.matcher(text).results().toList();
+        if (matches.size() != 1) {
+            throw new IllegalStateException("failed to plant \"" + name + "\": expected one match in " + file
+                    + ", found " + matches.size() + ": " + right);
         }
-        return text.substring(0, at) + wrong + text.substring(at + right.length());
+        return text.substring(0, matches.getFirst().start())
+                + wrong
+                + text.substring(matches.getFirst().end());
+    }
+
+    private Path file(Path home) throws IOException {
+        String[] parts = source.split("/", 2);
+        Path sources = home.resolve(parts[0].equals("gossip") ? "runtime" : "cluster")
+                .resolve(parts[0])
+                .resolve("src/main/java");
+        try (Stream<Path> files = Files.walk(sources)) {
+            return files.filter(file -> file.endsWith(parts[1] + ".java"))
+                    .findFirst()
+                    .orElseThrow(
+                            () -> new IllegalStateException("failed to plant \"" + name + "\": no class " + source));
+        }
     }
 }

@@ -13,16 +13,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
- * Tries the simulation itself: it plants bugs, one at a time, and looks how soon a run breaks the rule that it should.
+ * Tests the simulation by planting bugs one at a time and measuring how soon a run violates the expected invariant.
  *
- * <p>A bug is compiled from the sources as they are now, into a folder that stands before all others on the class path
- * of a JVM of its own.
+ * <p>Each bug is compiled from the current sources into a directory that comes first on the class path of a separate
+ * JVM.
  */
 final class Planting {
     /** What one core runs in less than a minute. */
@@ -31,20 +31,23 @@ final class Planting {
     private static final String STARTS = "BROKEN: ";
 
     private final Path home;
+    private final Class<?> main;
     private final List<String> options;
 
     /**
-     * Makes it.
+     * Creates a runner.
      *
-     * @param home the folder with all rooms
-     * @param classPath with the rooms as they are, and what they use
+     * @param home the root of the source tree
+     * @param classPath the unmodified modules and their dependencies
+     * @param main the main class of {@code bin/simulate}
      */
-    Planting(Path home, String classPath) {
+    Planting(Path home, String classPath, Class<?> main) {
+        this.main = main;
         this.home = home;
         this.options = List.of(
                 "-XX:+UseSerialGC",
                 "-Xmx1g",
-                "-Dslf4j.provider=" + SimulatedLogs.class.getName(),
+                "-Dslf4j.provider=" + System.getProperty("slf4j.provider"),
                 "-Dslf4j.internal.verbosity=WARN",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-cp",
@@ -57,10 +60,11 @@ final class Planting {
 
     /** Compiles bugs, at most one in each class, into a folder. */
     void compile(List<PlantedBug> bugs, Path into) throws IOException {
-        JavaCompiler compiler = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler(), "this needs a JDK");
+        JavaCompiler compiler =
+                Objects.requireNonNull(ToolProvider.getSystemJavaCompiler(), "planting bugs requires a JDK");
         List<Path> sources = new ArrayList<>();
         for (PlantedBug bug : bugs) {
-            Path source = into.resolve("sources").resolve(bug.path() + ".java");
+            Path source = into.resolve("sources").resolve(bug.source() + ".java");
             Files.createDirectories(source.getParent());
             Files.writeString(source, bug.planted(home));
             sources.add(source);
@@ -76,19 +80,19 @@ final class Planting {
                             files.getJavaFileObjectsFromPaths(sources))
                     .call();
             if (!compiled) {
-                throw new IllegalStateException("a planted bug is no Java any more: " + errors);
+                throw new IllegalStateException("failed to compile a planted bug: " + errors);
             }
         }
     }
 
     /** Prepares a JVM in which the classes of a folder replace the real ones. */
-    ProcessBuilder java(Path folder, List<String> flags, Class<?> main, List<String> arguments) {
+    ProcessBuilder java(Path folder, List<String> flags, Class<?> entryPoint, List<String> arguments) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(flags);
         command.addAll(options.subList(0, options.size() - 1));
         command.add(folder + ":" + classPath());
-        command.add(main.getName());
+        command.add(entryPoint.getName());
         command.addAll(arguments);
         return new ProcessBuilder(command);
     }
@@ -101,7 +105,7 @@ final class Planting {
             Process process = java(
                             folder,
                             List.of("-XX:TieredStopAtLevel=1"),
-                            Simulate.class,
+                            main,
                             List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
@@ -111,15 +115,7 @@ final class Planting {
                     .findFirst()
                     .orElse("");
         } finally {
-            delete(folder);
-        }
-    }
-
-    static void delete(Path folder) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted((a, b) -> b.compareTo(a)).toList()) {
-                Files.delete(file);
-            }
+            TempDirectories.delete(folder);
         }
     }
 
@@ -128,11 +124,15 @@ final class Planting {
         return said.contains(STARTS + bug.rule() + ": ");
     }
 
-    /** Plants all bugs, and returns how many were not found. */
-    int all(PrintStream out) throws IOException, InterruptedException {
+    /** Plants each bug whose name matches a regular expression, and returns how many were not found. */
+    int all(String only, PrintStream out) throws IOException, InterruptedException {
+        Pattern selected = Pattern.compile(only);
+        List<PlantedBug> bugs = PlantedBug.ALL.stream()
+                .filter(bug -> selected.matcher(bug.name()).find())
+                .toList();
         int missed = 0;
         try (ExecutorService both = Executors.newFixedThreadPool(2)) {
-            List<Future<String>> lines = PlantedBug.ALL.stream()
+            List<Future<String>> lines = bugs.stream()
                     .map(bug -> both.submit(() -> {
                         long begin = System.nanoTime();
                         String said = find(bug);
@@ -141,7 +141,7 @@ final class Planting {
                                         isFound(bug, said) ? "" : "MISSED ",
                                         TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin),
                                         bug.name(),
-                                        said.isEmpty() ? "no rule is broken, and it should be " + bug.rule() : said);
+                                        said.isEmpty() ? "no violation, expected " + bug.rule() : said);
                     }))
                     .toList();
             for (Future<String> each : lines) {
@@ -152,11 +152,7 @@ final class Planting {
         } catch (java.util.concurrent.ExecutionException e) {
             throw new IllegalStateException(e.getCause());
         }
-        out.printf(
-                Locale.ROOT,
-                "%d of %d planted bugs are found%n",
-                PlantedBug.ALL.size() - missed,
-                PlantedBug.ALL.size());
+        out.printf(Locale.ROOT, "%d of %d planted bugs found%n", bugs.size() - missed, bugs.size());
         return missed;
     }
 }

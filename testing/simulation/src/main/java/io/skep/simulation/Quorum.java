@@ -11,16 +11,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The managers that agree on one log, seen from outside: who may lead, what is committed, and what messages between
- * them suffer.
+ * The global view of the simulated log: elections, the committed history and message faults.
  *
- * <p>Elections are held here, with the knowledge of all logs, by the rules of Raft: a leader has the votes of a
- * majority that it reaches and whose logs are not ahead of its own. So they can be held whenever they hurt most.
- * Everything else goes by messages, which are lost, repeated and overtaken. Whatever anybody takes for committed is
- * compared with the one history.
+ * <p>Elections are decided here, with knowledge of all logs, by Raft's rules: a leader needs the votes of a reachable
+ * majority whose logs are not ahead of its own. This allows elections at the worst possible moments. Everything else
+ * uses messages, which are lost, duplicated and reordered. Every entry that a manager considers committed is compared
+ * with the global history.
  */
 final class Quorum {
-    /** Moments at which a leader may lose its office. */
+    /** The points at which a leader can be deposed. */
     enum Moment {
         /** An entry was appended by the leader, and is on nobody's disk. */
         PROPOSED,
@@ -151,13 +150,12 @@ final class Quorum {
         Voted now = new Voted(entry.term(), entry.data() == null ? entry.seats() : entry.data());
         if (at < history.size()) {
             if (!history.get(at).equals(now)) {
-                throw verdict.broken(
-                        "one history", who + " takes another entry for number " + index + " than was committed");
+                throw verdict.broken("consistent history", who + " committed a different entry at index " + index);
             }
         } else if (at == history.size()) {
             history.add(now);
         } else {
-            throw verdict.broken("one history", who + " takes entry " + index + " for committed before " + at);
+            throw verdict.broken("consistent history", who + " committed entry " + index + " before entry " + at);
         }
     }
 
@@ -184,7 +182,7 @@ final class Quorum {
             armed.put(moment, left - 1);
         } else {
             armed.remove(moment);
-            trace.say("fault", "", () -> "the leader loses its office: an entry is " + moment);
+            trace.say("fault", "", () -> "leader deposed at " + moment);
             depose();
         }
     }
@@ -269,11 +267,12 @@ final class Quorum {
             long index = i + 1L;
             if (chosen.disk().has(index)
                     && chosen.disk().entry(index).term() != history.get(i).term()) {
-                throw verdict.broken("one history", chosen.selfId() + " was elected without committed entry " + index);
+                throw verdict.broken(
+                        "consistent history", chosen.selfId() + " was elected without committed entry " + index);
             }
         }
         if (chosen.disk().last() < history.size()) {
-            throw verdict.broken("one history", chosen.selfId() + " was elected without all committed entries");
+            throw verdict.broken("consistent history", chosen.selfId() + " was elected without all committed entries");
         }
         chosen.lead(lastTerm);
         reached(Moment.ELECTED);

@@ -12,6 +12,7 @@ import io.skep.agent.TaskManager;
 import io.skep.agent.TaskStore;
 import io.skep.simulation.SimulatedEngine.Container;
 import io.skep.wire.Config;
+import io.skep.wire.EncryptionKey;
 import io.skep.wire.LogSubscriptionOptions;
 import io.skep.wire.Peer;
 import io.skep.wire.PluginDescription;
@@ -33,11 +34,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real {@link TaskManager} during one life of a daemon, on a {@link SimulatedEngine}. Whatever it loads, stores and
- * reports is checked against what became of the containers.
+ * Runs the production {@link TaskManager} on a {@link SimulatedEngine} for one daemon process, and checks everything
+ * that it loads, stores and reports against the actual containers.
  */
 final class RealTasks implements NodeTasks {
-    static final String RULE = "a node runs its tasks as told, and tells the truth";
+    static final String RULE = "agent task lifecycle";
 
     private final World world;
     private final SimulatedEngine engine;
@@ -105,7 +106,7 @@ final class RealTasks implements NodeTasks {
     @Override
     public void networking(ClusterNetworking next) {
         manager.networking(next);
-        require(next.equals(networking), "does not use the networks that it was told");
+        require(next.equals(networking), "does not use the network configuration that it received");
         engine.networking = next;
     }
 
@@ -144,6 +145,11 @@ final class RealTasks implements NodeTasks {
     }
 
     @Override
+    public List<EncryptionKey> networkKeys() {
+        return networking == null ? List.of() : networking.keys();
+    }
+
+    @Override
     public void crash() {
         // Containers go on without their daemon.
     }
@@ -154,7 +160,7 @@ final class RealTasks implements NodeTasks {
         if (before == null || before.getState() == status.getState()) {
             return;
         }
-        String says = "says that task " + taskId + " is " + status.getState();
+        String says = "reports that task " + taskId + " is " + status.getState();
         require(
                 before.getStateValue() < status.getStateValue() && before.getStateValue() <= TaskState.RUNNING_VALUE,
                 says + " after " + before.getState());
@@ -166,8 +172,8 @@ final class RealTasks implements NodeTasks {
             Invariants.used(task).stream()
                     .filter(id -> !dependencies.contains(id))
                     .forEach(id -> witness.misses(task, id));
-            require(!dependencies.containsAll(Invariants.used(task)), says + " for want of a secret that is there");
-            require(!runs, says + ", and it runs");
+            require(!dependencies.containsAll(Invariants.used(task)), says + " for a missing secret that it has");
+            require(!runs, says + ", but it is running");
             return;
         }
         boolean failed = controller != null && controller.hasFailed();
@@ -181,7 +187,7 @@ final class RealTasks implements NodeTasks {
                     case REJECTED -> failed && !engine.wasStarted(taskId);
                     default -> true;
                 },
-                says + ", which is not so");
+                says + ", which is false");
     }
 
     private final class CheckedStore implements TaskStore {
@@ -196,7 +202,7 @@ final class RealTasks implements NodeTasks {
             List<Task> tasks = store.load();
             Map<String, TaskStatus> loaded = new HashMap<>();
             tasks.forEach(task -> loaded.put(task.getId(), task.getStatus()));
-            require(loaded.equals(engine.stored), "loads other tasks than it stored");
+            require(loaded.equals(engine.stored), "loads different tasks than it stored");
             return tasks;
         }
 
@@ -245,7 +251,7 @@ final class RealTasks implements NodeTasks {
 
         @Override
         public void enter(NodeAddresses addresses, NetworkPlaces places, ManagerDoor door) {
-            throw new UnsupportedOperationException("only the agent around the core does this");
+            throw new UnsupportedOperationException("not called by the agent core");
         }
 
         @Override
@@ -277,7 +283,7 @@ final class RealTasks implements NodeTasks {
 
         @Override
         public void removeAll() {
-            throw new UnsupportedOperationException("only the agent around the core does this");
+            throw new UnsupportedOperationException("not called by the agent core");
         }
     }
 }

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Whether those who wait at rest have a reason that still holds: nobody was forgotten when something came free. */
+/**
+ * Checks that a task which is still pending after convergence has a reason that still holds, so that no retry was
+ * missed.
+ */
 final class Reasons {
     private final ClusterState state;
     private final Set<String> taken;
@@ -36,12 +39,12 @@ final class Reasons {
         if (task.getStatus().getState() == TaskState.NEW) {
             return lacksAddress(service, task)
                     ? null
-                    : "task " + task.getId() + " waits for addresses, and there are some: "
+                    : "task " + task.getId() + " waits for addresses although some are free: "
                             + task.getStatus().getErr();
         }
         for (Node node : state.nodes().values()) {
             if ((task.getNodeId().isEmpty() || task.getNodeId().equals(node.getId())) && takes(state, node, task)) {
-                return "task " + task.getId() + " waits, and " + node.getId() + " could take it";
+                return "task " + task.getId() + " is pending although " + node.getId() + " can take it";
             }
         }
         return null;
@@ -66,7 +69,7 @@ final class Reasons {
     static boolean takes(ClusterState state, Node node, Task task) {
         if (node.getStatus().getState() != NodeStatus.State.READY
                 || node.getSpec().getAvailability() != Availability.ACTIVE
-                || !Goal.fits(node, task.getSpec().getPlacement())) {
+                || !Tasks.fits(node, task.getSpec().getPlacement())) {
             return false;
         }
         Resources asked = task.getSpec().getResources().getReservations();

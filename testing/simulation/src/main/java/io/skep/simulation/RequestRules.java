@@ -10,10 +10,13 @@ import io.skep.wire.CommandResult;
 import io.skep.wire.LogEntry;
 import io.skep.wire.LogTransaction;
 import io.skep.wire.Node;
+import io.skep.wire.PortConfig;
 import io.skep.wire.RequestOutcome;
 import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateServiceRequest;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -21,23 +24,30 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The rules about commands: each is carried out once, as it was asked, and its answer is remembered. */
+/** Checks that each command is executed exactly once and as requested, and that its outcome is remembered. */
 final class RequestRules {
     /** How many answers every manager must remember. */
     static final int REMEMBERED = 4096;
 
-    private static final String RULE = "acknowledged is done, once";
-    private static final String EFFECT = "commands do what they say";
+    private static final String RULE = "exactly-once requests";
+    private static final String EFFECT = "command effects";
 
     private static final Pattern CONFLICT = Pattern.compile("in use by|not found|overlaps with");
+
+    private static final Pattern PORT_CONFLICT =
+            Pattern.compile("port '(\\d+)' is already in use by service '([^']+)'");
 
     private record Answered(String requestId, int number, long version, CommandResult result) {}
 
     private final Verdict verdict;
     private final Map<String, Command> asked = new HashMap<>();
+    /** Every port that any request has asked for, by service name. */
+    private final Map<String, Set<PortConfig>> requestedPorts = new HashMap<>();
+
     private final Map<String, Answered> byId = new HashMap<>();
     private final List<Answered> inOrder = new ArrayList<>();
 
@@ -50,6 +60,12 @@ final class RequestRules {
 
     void asks(Command command) {
         asked.put(command.getRequestId(), command);
+        ServiceSpec spec = requestedSpec(command);
+        if (spec.hasAnnotations()) {
+            requestedPorts
+                    .computeIfAbsent(spec.getAnnotations().getName(), name -> new HashSet<>())
+                    .addAll(spec.getEndpoint().getPortsList());
+        }
     }
 
     boolean isCarriedOut(String requestId) {
@@ -73,7 +89,7 @@ final class RequestRules {
             Service before = change.before().services().get(service.getId());
             boolean same = before != null && before.getSpec().equals(service.getSpec());
             if (!same && !byObject.containsKey(service.getId()) && !change.rolledBack(service)) {
-                throw verdict.broken(EFFECT, Tasks.name(service) + " changed, and no command that did so is committed");
+                throw verdict.broken(EFFECT, Tasks.name(service) + " changed without a committed command");
             }
         });
     }
@@ -85,7 +101,7 @@ final class RequestRules {
         if (before != null && now.number() - before.number() <= REMEMBERED) {
             throw verdict.broken(
                     RULE,
-                    "request " + id + " was carried out in version " + before.version() + " and again in version "
+                    "request " + id + " was executed in version " + before.version() + " and again in version "
                             + version);
         }
         inOrder.add(now);
@@ -116,7 +132,7 @@ final class RequestRules {
             throw verdict.broken(
                     EFFECT,
                     "request " + last.getRequestId() + " (" + last.getKindCase()
-                            + ") was stale, or has another effect");
+                            + ") was stale or had the wrong effect");
         }
     }
 
@@ -193,13 +209,13 @@ final class RequestRules {
         }
         for (Answered each : inOrder.subList(Math.max(0, end - REMEMBERED), end)) {
             if (!each.result().equals(state.outcome(each.requestId()))) {
-                throw verdict.broken(RULE, manager + " does not remember the answer to request " + each.requestId());
+                throw verdict.broken(RULE, manager + " lost the outcome of request " + each.requestId());
             }
         }
         if (end > REMEMBERED) {
             Answered old = inOrder.get(end - REMEMBERED - 1);
             if (old.equals(byId.get(old.requestId())) && state.outcome(old.requestId()) != null) {
-                throw verdict.broken("nothing leaks", manager + " remembers more than " + REMEMBERED + " answers");
+                throw verdict.broken("no leaks", manager + " retains more than " + REMEMBERED + " request outcomes");
             }
         }
     }
@@ -219,11 +235,13 @@ final class RequestRules {
         if (known.version() > executed.version()) {
             throw verdict.broken(
                     RULE,
-                    manager + " said version " + executed.version() + " holds request " + requestId + ", but it is "
-                            + known.version());
+                    manager + " acknowledged request " + requestId + " at version " + executed.version()
+                            + ", but it committed at " + known.version());
         }
         if (!idOf(known.result()).equals(idOf(executed.result()))) {
-            throw verdict.broken(RULE, manager + " gave another answer to request " + requestId + " than is committed");
+            throw verdict.broken(
+                    RULE,
+                    manager + " responded to request " + requestId + " with a different result than was committed");
         }
     }
 
@@ -236,8 +254,8 @@ final class RequestRules {
         boolean withItself = command != null
                 && command.hasUpdateService()
                 && refusal.text().contains("(" + command.getUpdateService().getServiceId() + ")");
-        if (malformed || withItself) {
-            throw verdict.broken(EFFECT, "request " + requestId + " is valid, and is refused: " + refusal.text());
+        if (malformed || withItself || (command != null && isFalsePortConflict(command, refusal.text()))) {
+            throw verdict.broken(EFFECT, "valid request " + requestId + " was rejected: " + refusal.text());
         }
     }
 
@@ -247,8 +265,40 @@ final class RequestRules {
         if (known != null && !forgotten.contains(requestId)) {
             throw verdict.broken(
                     RULE,
-                    manager + " refused request " + requestId + ", which was carried out in version "
-                            + known.version());
+                    manager + " rejected request " + requestId + ", which was executed in version " + known.version());
         }
+    }
+
+    private static ServiceSpec requestedSpec(Command command) {
+        return command.hasCreateService()
+                ? command.getCreateService().getSpec()
+                : command.getUpdateService().getSpec();
+    }
+
+    /**
+     * Returns whether an error blames a service that never asked for a conflicting port. Host ports do not conflict.
+     */
+    private boolean isFalsePortConflict(Command command, String error) {
+        Matcher conflict = PORT_CONFLICT.matcher(error);
+        if (!conflict.find()) {
+            return false;
+        }
+        int number = Integer.parseInt(conflict.group(1));
+        // A rollback carries no spec, so any port of any service may be the one that it restores.
+        Collection<PortConfig> ours = command.getUpdateService().getRollback() == UpdateServiceRequest.Rollback.PREVIOUS
+                ? requestedPorts.values().stream().flatMap(Set::stream).toList()
+                : requestedSpec(command).getEndpoint().getPortsList();
+        for (PortConfig theirs : requestedPorts.getOrDefault(conflict.group(2), Set.of())) {
+            for (PortConfig port : ours) {
+                if (port.getPublishedPort() == number
+                        && theirs.getPublishedPort() == number
+                        && port.getProtocol() == theirs.getProtocol()
+                        && (port.getPublishMode() == PortConfig.PublishMode.INGRESS
+                                || theirs.getPublishMode() == PortConfig.PublishMode.INGRESS)) {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 }

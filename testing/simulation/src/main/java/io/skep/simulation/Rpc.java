@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/** What calls consist of on the wire of a simulated connection. */
+/** The gRPC frames on a simulated connection. */
 final class Rpc {
     /** So many messages may be on their way, or wait for the reader, before a stream is not ready for more. */
     static final int WINDOW_MESSAGES = 4;
@@ -18,12 +18,12 @@ final class Rpc {
         int stream();
     }
 
-    /** A call begins; {@code timeoutNanos} is what is left to it, or 0. */
+    /** Starts a call; {@code timeoutNanos} is its remaining time, or 0 for no deadline. */
     record Open(int stream, String method, Metadata headers, long timeoutNanos) implements RpcFrame {}
 
     record Message(int stream, Object message) implements RpcFrame {}
 
-    /** The reader has taken one message more. */
+    /** A flow control credit: the receiver has consumed one message. */
     record Taken(int stream) implements RpcFrame {}
 
     record HalfClose(int stream) implements RpcFrame {}

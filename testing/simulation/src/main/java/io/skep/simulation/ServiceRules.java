@@ -26,18 +26,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules about what became of each part of a service, which is a slot in one version or one run of a job: what ended
- * for good is not begun again, and an update is over only when it is done.
+ * Checks each slot of a service version or job iteration: a slot that has finished is not restarted, and an update
+ * completes only when all its slots are done.
  *
- * <p>They remember by themselves what tasks did, as the cluster removes tasks from its history.
+ * <p>It keeps its own record of task outcomes, because the cluster trims its task history.
  */
 final class ServiceRules {
-    private static final String RESTARTS = "restarts as asked";
-    private static final String UPDATES = "an update is over when it is done";
+    private static final String RESTARTS = "restart policy";
+    private static final String UPDATES = "update completion";
 
     private record Part(String serviceId, long slot, String nodeId, long version, long iteration) {}
 
-    /** What tasks of a part did. */
+    /** The task outcomes of one slot. */
     private static final class Past {
         /** When tasks ended by themselves. */
         final List<Instant> ends = new ArrayList<>();
@@ -151,17 +151,16 @@ final class ServiceRules {
                 .filter(end ->
                         window.isZero() || end.isAfter(past.ends.getLast().minus(window)))
                 .count();
-        boolean over = (past.completed && (condition != RestartCondition.ANY || Operators.isJob(service)))
+        boolean over = (past.completed && (condition != RestartCondition.ANY || Tasks.isJob(service)))
                 || (ended > 0 && condition == RestartCondition.NONE)
                 || (policy.getMaxAttempts() > 0 && ended > policy.getMaxAttempts());
         if (over) {
             throw verdict.broken(
                     RESTARTS,
                     "slot " + made.getSlot() + " of "
-                            + service.getSpec().getAnnotations().getName() + " is begun again by task " + id
-                            + ", after " + ended + " tasks ended"
-                            + (past.completed ? " and it was done" : "") + "; it is to be restarted: " + condition
-                            + ", at most " + policy.getMaxAttempts() + " times");
+                            + service.getSpec().getAnnotations().getName() + " was restarted by task " + id + " after "
+                            + ended + " tasks ended" + (past.completed ? " and it completed" : "")
+                            + "; restart condition " + condition + ", max attempts " + policy.getMaxAttempts());
         }
     }
 
@@ -206,7 +205,7 @@ final class ServiceRules {
                     && !startsFirst(service)
                     && mayBeReplaced(service, commit.after().nodes().get(task.getNodeId()))) {
                 throw verdict.broken(
-                        UPDATES, "the update of " + name + " is over, and task " + task.getId() + " is of before");
+                        UPDATES, "the update of " + name + " completed with outdated task " + task.getId());
             }
             if (task.getStatus().getState() != TaskState.RUNNING
                     && task.getSpecVersion().equals(service.getSpecVersion())
@@ -218,7 +217,7 @@ final class ServiceRules {
                     && replacesOlder(commit, service, task)) {
                 throw verdict.broken(
                         UPDATES,
-                        "the update of " + name + " is over, and task " + task.getId() + " is only "
+                        "the update of " + name + " completed while task " + task.getId() + " is "
                                 + task.getStatus().getState());
             }
         }

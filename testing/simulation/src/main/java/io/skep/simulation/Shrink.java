@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Cuts a failing run down: leaves out deeds, ever smaller parts of the list, as long as the same rule is broken in the
- * same way (delta debugging). What is left is the shortest run that was found, not the shortest there is.
+ * Minimises a failing plan by delta debugging: removes ever smaller groups of actions as long as the same invariant
+ * fails in the same way. The result is a local minimum.
  */
 final class Shrink {
     private final Consumer<String> progress;
@@ -33,7 +33,7 @@ final class Shrink {
             }
             if (smaller != null) {
                 deeds = smaller;
-                progress.accept(deeds.size() + " deeds after " + runs + " runs");
+                progress.accept(deeds.size() + " actions after " + runs + " runs");
                 parts = Math.max(2, parts - 1);
             } else if (size == 1) {
                 break;

@@ -14,14 +14,14 @@ import java.util.regex.Pattern;
 /** The command {@code bin/simulate}. */
 public final class Simulate {
     private static final String USAGE = """
-            usage: simulate --seeds N [--start S]   run N seeds, from S on (default: 1); with --stop until one fails
-                   simulate --minutes M [--start S] run as many seeds as fit in that time
-                   simulate --seed S [--trace]      run one seed, and show what happens
-                   simulate --seed S --shrink       cut a failing run down, and show what is left of it
-                   simulate --plan FILE [--trace]   run what is left of one, as --shrink printed it
-                   simulate --planted               plant bugs, and tell how soon each is found
+            usage: simulate --seeds N [--start S] [--stop]  run N seeds from S (default: 1); --stop ends at the first failure
+                   simulate --minutes M [--start S]         run seeds for M minutes
+                   simulate --seed S [--trace]              run one seed; --trace prints every event
+                   simulate --seed S --shrink               reduce a failing run to a minimal plan
+                   simulate --plan FILE [--trace]           run a plan that --shrink printed
+                   simulate --planted [--only REGEX]        plant known bugs and report how soon each is found
                    simulate --mutants N [--start S] [--seeds M] [--tries T] [--only REGEX]
-                                                    try a sample of N generated mutants, each with T of M seeds
+                                                            test N generated mutants, each with T of M seeds
             """;
     private static final int MUTANT_SEEDS = 200;
     private static final int MUTANT_TRIES = 10;
@@ -78,7 +78,7 @@ public final class Simulate {
             return 2;
         }
         if (planted) {
-            return planted();
+            return planted(only);
         }
         if (mutants > 0) {
             return mutants(
@@ -88,7 +88,7 @@ public final class Simulate {
             try {
                 return one(Plan.parse(Files.readString(plan)), trace);
             } catch (IOException e) {
-                out.println("the plan cannot be read: " + e);
+                out.println("failed to read plan: " + e.getMessage());
                 return 2;
             }
         }
@@ -115,46 +115,31 @@ public final class Simulate {
                 result.nanos() / 1e9,
                 result.events(),
                 result.fingerprint(),
-                describe(result));
+                result.describe());
         return result.violation() == null ? 0 : 1;
     }
 
     private static Planting planting() {
-        return new Planting(Path.of(System.getProperty("skep.home", ".")), System.getProperty("java.class.path"));
+        return new Planting(
+                Path.of(System.getProperty("skep.home", ".")), System.getProperty("java.class.path"), Simulate.class);
     }
 
     private int mutants(MutationTesting.Settings settings) {
         try {
             return MutationTesting.run(planting(), settings, out::println);
         } catch (IOException | InterruptedException e) {
-            out.println("the mutants cannot be tried: " + e);
+            out.println("failed to run mutants: " + e.getMessage());
             return 2;
         }
     }
 
-    private int planted() {
+    private int planted(String only) {
         try {
-            return planting().all(out) == 0 ? 0 : 1;
+            return planting().all(only, out) == 0 ? 0 : 1;
         } catch (IOException | InterruptedException e) {
-            out.println("the bugs cannot be planted: " + e);
+            out.println("failed to plant bugs: " + e.getMessage());
             return 2;
         }
-    }
-
-    static String describe(Result result) {
-        Violation violation = result.violation();
-        if (violation == null) {
-            return "all rules kept";
-        }
-        StringBuilder text = new StringBuilder("BROKEN: ").append(violation.getMessage());
-        for (Throwable cause = violation.getCause(); cause != null; cause = cause.getCause()) {
-            text.append("\n  because of ").append(cause);
-            StackTraceElement[] stack = cause.getStackTrace();
-            for (int i = 0; i < Math.min(stack.length, 15); i++) {
-                text.append("\n    at ").append(stack[i]);
-            }
-        }
-        return text.toString();
     }
 
     private int many(long start, long count, double minutes, boolean stop) {
@@ -174,8 +159,7 @@ public final class Simulate {
             virtual += result.nanos() / 1e9;
             if (result.violation() != null) {
                 failed++;
-                out.printf(
-                        "%nseed %d: %s%n  replay it: bin/simulate --seed %d --trace%n", seed, describe(result), seed);
+                out.printf("%nseed %d: %s%n  replay: bin/simulate --seed %d --trace%n", seed, result.describe(), seed);
             }
             long now = System.nanoTime();
             if (now - next > 0) {
@@ -191,7 +175,7 @@ public final class Simulate {
         double seconds = nanos / 1e9;
         out.printf(
                 Locale.ROOT,
-                "%d%s seeds, %d failed; %.1f seeds/s, %.0f events/s, %.0f s of a cluster per s%s",
+                "%d%s seeds, %d failed; %.1f seeds/s, %.0f events/s, %.0f virtual s/s%s",
                 done,
                 count == Long.MAX_VALUE || count == done ? "" : " of " + count,
                 failed,
@@ -207,14 +191,14 @@ public final class Simulate {
         Result result = World.run(plan, null);
         Violation violation = result.violation();
         if (violation == null) {
-            out.println("seed " + seed + " keeps all rules: there is nothing to shrink");
+            out.println("seed " + seed + " passes: nothing to shrink");
             return 0;
         }
         out.printf(
-                "seed %d: %s%n%d deeds; shrinking%n",
-                seed, describe(result), plan.deeds().size());
+                "seed %d: %s%nshrinking %d actions%n",
+                seed, result.describe(), plan.deeds().size());
         Plan smallest = new Shrink(out::println).shrink(plan, violation);
-        out.printf("%d deeds are left; as a plan:%n%s", smallest.deeds().size(), smallest.text());
+        out.printf("minimal plan, %d actions:%n%s", smallest.deeds().size(), smallest.text());
         return one(smallest, trace);
     }
 }

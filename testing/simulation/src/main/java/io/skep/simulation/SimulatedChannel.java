@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.skep.wire.UpdateTaskStatusRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,10 +19,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC channel over the simulated network: one connection, made when a call needs it and made anew after it broke.
+ * A gRPC channel over the simulated network, with one connection that is opened on demand and reopened after a failure.
  *
- * <p>All that a listener hears comes as an event of its own, never from within a call to this class, as with a real
- * channel. Calls that begin while there is no connection wait for it; they fail when it cannot be made.
+ * <p>As with a real channel, listeners are always called from a separate event. Calls that start without a connection
+ * wait for it, and fail if it cannot be opened.
  */
 final class SimulatedChannel extends ManagedChannel implements Connection.Receiver {
     private final SimulatedNetwork network;
@@ -160,7 +161,7 @@ final class SimulatedChannel extends ManagedChannel implements Connection.Receiv
         private final Context context = Context.current();
 
         private final Context.CancellationListener cancellation =
-                ended -> abandon(Status.CANCELLED.withDescription("the call that this one was a part of is over"));
+                ended -> abandon(Status.CANCELLED.withDescription("parent call ended"));
 
         Call(MethodDescriptor<Q, A> method, CallOptions options) {
             this.method = method;
@@ -194,8 +195,7 @@ final class SimulatedChannel extends ManagedChannel implements Connection.Receiv
             if (context.isCancelled()) {
                 closed = true;
                 tell(() -> responseListener.onClose(
-                        Status.CANCELLED.withDescription("the call that this one is a part of is over"),
-                        new Metadata()));
+                        Status.CANCELLED.withDescription("parent call ended"), new Metadata()));
                 return;
             }
             context.addListener(cancellation, Runnable::run);
@@ -286,6 +286,13 @@ final class SimulatedChannel extends ManagedChannel implements Connection.Receiv
         public void sendMessage(Q message) {
             if (!closed) {
                 unread++;
+                Host host = process.host();
+                if (message instanceof UpdateTaskStatusRequest
+                        && end != null
+                        && host.reportsUntilLoss > 0
+                        && --host.reportsUntilLoss == 0) {
+                    network.dropAndReset(end);
+                }
                 send(new Rpc.Message(stream, Rpc.carried(serialised ? method.getRequestMarshaller() : null, message)));
             }
         }

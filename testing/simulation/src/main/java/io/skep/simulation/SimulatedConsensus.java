@@ -21,12 +21,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of a manager's part in a simulated replicated log.
+ * One manager process's view of the simulated replicated log.
  *
- * <p>It keeps to the contract of {@link Consensus} and uses all the liberty that this leaves: a leader goes on
- * believing in itself until it hears of the next one, entries whose proposer got no answer are committed nevertheless,
- * followers lag and get a snapshot instead of what they missed, what was not synchronised on a majority is gone after a
- * crash.
+ * <p>It follows the contract of {@link Consensus} and uses all the freedom that the contract allows: a stale leader
+ * stays leader until it learns of its successor, entries can commit although the proposer got no response, lagging
+ * followers receive a snapshot, and entries that a majority has not synced are lost in a crash.
  */
 final class SimulatedConsensus implements Consensus {
     private static final long HEARTBEAT_NANOS = 350_000_000;
@@ -480,7 +479,7 @@ final class SimulatedConsensus implements Consensus {
                 }
                 if (index <= commit) {
                     throw quorum.verdict()
-                            .broken("one history", selfId + " is told to forget committed entry " + index);
+                            .broken("consistent history", selfId + " was told to truncate committed entry " + index);
                 }
                 disk.truncate(index - 1);
             }
@@ -521,7 +520,7 @@ final class SimulatedConsensus implements Consensus {
             return;
         }
         if (sent.index() > commit) {
-            quorum.trace().say("snapshot", host().name(), () -> "gets the state as of entry " + sent.index());
+            quorum.trace().say("snapshot", host().name(), () -> "installed at index " + sent.index());
             disk.install(sent);
             commit = sent.index();
             applied = sent.index();
@@ -842,7 +841,7 @@ final class SimulatedConsensus implements Consensus {
             long now = quorum.time().nanos();
             List<Seat> rest = without(nodeId);
             if (!isMajority(rest, seat -> isHeard(seat.nodeId(), now) && confirmedRound(seat) > 0)) {
-                refuse(REMOVAL + nodeId, "the others would be no majority");
+                refuse(REMOVAL + nodeId, "the remaining managers would have no quorum");
             } else if (!nodeId.equals(selfId)) {
                 retired.put(nodeId, now + RETIRED_NANOS);
                 endAddition(nodeId);
@@ -859,7 +858,7 @@ final class SimulatedConsensus implements Consensus {
         CompletableFuture<Void> removal = changes.get(REMOVAL + nodeId);
         if (addition != null && removal != null) {
             var _ = removal.whenComplete((done, failure) -> addition.completeExceptionally(
-                    failure == null ? new RefusedException("it was taken out before it had its vote") : failure));
+                    failure == null ? new RefusedException("removed before it became a voter") : failure));
         }
     }
 
@@ -879,7 +878,7 @@ final class SimulatedConsensus implements Consensus {
     }
 
     private static NotLeaderException notLeader() {
-        return new NotLeaderException("this manager does not lead");
+        return new NotLeaderException("not the leader");
     }
 
     /** Ends this life; with the power, what was not synchronised is lost. */

@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations on the container of one task: they take time, fail and hang as its image and the seed say, and check
- * that the task manager asks for each only when it may.
+ * The container operations of one task. They take time, fail and hang according to the image and the seed, and check
+ * that the task manager calls each only when it is allowed.
  */
 final class SimulatedController implements Controller {
     private static final int POLL_MILLIS = 2000;
@@ -54,7 +54,7 @@ final class SimulatedController implements Controller {
         }
 
         void later(int millisMax, Runnable what) {
-            int bound = engine.is(task, SimulatedRunner.SLOW) ? 20 * millisMax : millisMax;
+            int bound = engine.is(task, SimulatedImages.SLOW) ? 20 * millisMax : millisMax;
             world.time()
                     .afterNanos(
                             1_000_000L * (1 + random.nextInt(bound)),
@@ -131,7 +131,7 @@ final class SimulatedController implements Controller {
 
     /** Begins an operation, which may fail in a way that another try heals. */
     private Work begin(Consumer<Work> operation) {
-        require(last == null || last.cancelled || last.ended.isDone(), "has two operations at once");
+        require(last == null || last.cancelled || last.ended.isDone(), "has two concurrent operations");
         Work work = new Work();
         last = work;
         if (hasTrouble()) {
@@ -151,7 +151,7 @@ final class SimulatedController implements Controller {
     }
 
     private void requireDependencies() {
-        require(dependencies.get().containsAll(Invariants.used(task)), "begins without its secrets and configs");
+        require(dependencies.get().containsAll(Invariants.used(task)), "starts without its secrets and configs");
     }
 
     private @Nullable Task known() {
@@ -162,8 +162,8 @@ final class SimulatedController implements Controller {
     public Operation prepare() {
         requireStored(TaskState.PREPARING);
         requireDependencies();
-        return begin(work -> work.laterUnless(() -> engine.is(task, SimulatedRunner.HANGING), 300, () -> {
-            if (engine.is(task, SimulatedRunner.REFUSED) && random.nextBoolean()) {
+        return begin(work -> work.laterUnless(() -> engine.is(task, SimulatedImages.HANGING), 300, () -> {
+            if (engine.is(task, SimulatedImages.REFUSED) && random.nextBoolean()) {
                 work.fail(TaskFailure.fatal("no such image"));
             } else {
                 engine.create(task);
@@ -177,7 +177,9 @@ final class SimulatedController implements Controller {
         requireStored(TaskState.STARTING);
         requireDependencies();
         Task known = known();
-        require(known == null || known.getDesiredState() != TaskState.READY, "is started before it is wanted to");
+        require(
+                known == null || known.getDesiredState() != TaskState.READY,
+                "is started while its desired state is READY");
         Container container = engine.container(task.getId());
         require(container != null, "is started and was not prepared");
         return begin(work -> start(work, Objects.requireNonNull(container)));
@@ -188,7 +190,7 @@ final class SimulatedController implements Controller {
             container.start();
         }
         work.later(200, () -> {
-            if (engine.is(task, SimulatedRunner.BAD)) {
+            if (engine.is(task, SimulatedImages.BAD)) {
                 container.exit(1);
             }
             work.endAs(Objects.requireNonNullElse(container.exitCode, 0));
@@ -201,7 +203,7 @@ final class SimulatedController implements Controller {
         return begin(work -> {
             Container container = engine.container(task.getId());
             if (container == null) {
-                work.fail(TaskFailure.fatal("the container is gone"));
+                work.fail(TaskFailure.fatal("container not found"));
             } else if (container.exitCode != null) {
                 work.endAs(container.exitCode);
             } else {
@@ -212,7 +214,7 @@ final class SimulatedController implements Controller {
 
     @Override
     public Operation shutdown() {
-        require(!Tasks.isLive(known()), "is stopped while it is wanted");
+        require(!Tasks.isLive(known()), "is stopped while it should run");
         askedToStopNanos = askedToStopNanos < 0 ? world.time().nanos() : askedToStopNanos;
         boolean stubborn = hasTrouble();
         return begin(work -> {

@@ -19,8 +19,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The containers of a node and its stored tasks. Both outlive the daemon, so that a {@link TaskManager} has something
- * to recover; without power the containers end.
+ * The containers and stored tasks of a node. Both survive a daemon restart, so that the {@link TaskManager} has to
+ * recover them; a power failure kills the containers.
  */
 final class SimulatedEngine {
     static final int KILLED = 137;
@@ -57,10 +57,10 @@ final class SimulatedEngine {
             if (task.hasJobIteration()) {
                 after(
                         random.nextInt(3000),
-                        () -> exit(is(task, SimulatedRunner.FLAKY) && random.nextBoolean() ? 2 : 0));
-            } else if (is(task, SimulatedRunner.FLAKY)) {
+                        () -> exit(is(task, SimulatedImages.FLAKY) && random.nextBoolean() ? 2 : 0));
+            } else if (is(task, SimulatedImages.FLAKY)) {
                 after(100 + random.nextInt(random.nextBoolean() ? 3000 : 20_000), () -> {
-                    if (is(task, SimulatedRunner.FLAKY)) {
+                    if (is(task, SimulatedImages.FLAKY)) {
                         exit(random.nextInt(4) == 0 ? 0 : 2);
                     }
                 });
@@ -169,7 +169,7 @@ final class SimulatedEngine {
         try {
             closeStore();
             if (folder != null) {
-                Planting.delete(folder);
+                TempDirectories.delete(folder);
                 folder = null;
             }
         } catch (IOException e) {

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An executor of a simulated program: tasks are events. A serial one keeps their order; one of many threads lets some
- * overtake others.
+ * An executor whose tasks are virtual-time events. A serial executor preserves their order; a multi-threaded one
+ * reorders some.
  */
 final class SimulatedExecutor extends AbstractExecutorService implements ScheduledExecutorService {
     private static final int LATE_IN = 6;
@@ -49,7 +49,7 @@ final class SimulatedExecutor extends AbstractExecutorService implements Schedul
 
     private void requireOpen() {
         if (shutdown || !process.isAlive()) {
-            throw new RejectedExecutionException("the program has ended");
+            throw new RejectedExecutionException("process has exited");
         }
     }
 
@@ -69,17 +69,17 @@ final class SimulatedExecutor extends AbstractExecutorService implements Schedul
 
     @Override
     public <V> ScheduledFuture<V> schedule(Callable<V> callable, long delay, TimeUnit unit) {
-        throw new UnsupportedOperationException("delayed tasks have no result");
+        throw new UnsupportedOperationException("delayed callables are not supported");
     }
 
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable command, long initialDelay, long period, TimeUnit unit) {
-        throw new UnsupportedOperationException("a task that repeats schedules itself anew");
+        throw new UnsupportedOperationException("periodic tasks are not supported");
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable command, long initialDelay, long delay, TimeUnit unit) {
-        throw new UnsupportedOperationException("a task that repeats schedules itself anew");
+        throw new UnsupportedOperationException("periodic tasks are not supported");
     }
 
     private final class Timer extends FutureTask<@Nullable Void> implements ScheduledFuture<@Nullable Void> {

@@ -4,7 +4,7 @@ import io.skep.control.IdSource;
 import java.math.BigInteger;
 import java.util.Random;
 
-/** Ids and chance of a simulated manager. */
+/** The seeded source of IDs and randomness for a simulated manager. */
 final class SimulatedIds implements IdSource {
     private static final int LENGTH = 25;
     private static final int BITS = 128;

@@ -13,26 +13,13 @@ import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
 /**
- * The log of the simulated programs: errors are failures of the run, for production code logs an error only where it
- * thinks that it is wrong itself. The rest is for those who trace.
+ * The SLF4J provider of the simulation. A logged error fails the run, because production code logs errors only for
+ * internal faults. Other levels appear in the trace.
  */
 public final class SimulatedLogs implements SLF4JServiceProvider {
-    /** Takes what is logged in this thread. */
-    interface Sink {
-        boolean wants(Level level);
-
-        void logged(Level level, String logger, String text, @Nullable Throwable cause);
-    }
-
-    private static final ThreadLocal<@Nullable Sink> SINK = new ThreadLocal<>();
 
     private final IMarkerFactory markers = new BasicMarkerFactory();
     private final MDCAdapter context = new NOPMDCAdapter();
-
-    /** Sends what this thread logs from now on to a sink. */
-    static void to(@Nullable Sink sink) {
-        SINK.set(sink);
-    }
 
     @Override
     public ILoggerFactory getLoggerFactory() {
@@ -67,7 +54,7 @@ public final class SimulatedLogs implements SLF4JServiceProvider {
         }
 
         private static boolean wants(Level level) {
-            Sink sink = SINK.get();
+            LogCapture.Sink sink = LogCapture.sink();
             return sink != null && sink.wants(level);
         }
 
@@ -83,7 +70,7 @@ public final class SimulatedLogs implements SLF4JServiceProvider {
                 String message,
                 @Nullable Object @Nullable [] arguments,
                 @Nullable Throwable cause) {
-            Sink sink = SINK.get();
+            LogCapture.Sink sink = LogCapture.sink();
             if (sink != null) {
                 String text = MessageFormatter.basicArrayFormat(message, arguments);
                 sink.logged(level, name.substring(name.lastIndexOf('.') + 1), text, cause);

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between simulated hosts: links that are late, slow or dead, one way or both, and the connections over
- * them.
+ * The network between simulated hosts: links with latency that can be slowed or cut in either direction, and the
+ * connections over them.
  */
 final class SimulatedNetwork {
     private static final long PROBE_NANOS = 1_000_000_000L;
@@ -26,7 +26,7 @@ final class SimulatedNetwork {
     private static final int RARE = 200;
     private static final int RARE_NANOS = 60_000_000;
 
-    /** Takes connections at an address. */
+    /** Accepts connections at an address. */
     interface Acceptor {
         void accept(Connection.End end, Attributes caller);
     }
@@ -58,7 +58,7 @@ final class SimulatedNetwork {
 
     /** Returns whether the link carries anything that way. */
     boolean passes(Host from, Host to) {
-        return from.up && to.up && (from == to || !dead.contains(new Link(from, to)));
+        return from.up && to.up && (from == to || dead.isEmpty() || !dead.contains(new Link(from, to)));
     }
 
     long latencyNanos(Host from, Host to) {
@@ -74,7 +74,7 @@ final class SimulatedNetwork {
 
     /** Returns by how much a link is slower than usual. */
     long slowNanos(Host from, Host to) {
-        return slow.getOrDefault(new Link(from, to), 0L);
+        return slow.isEmpty() ? 0 : slow.getOrDefault(new Link(from, to), 0L);
     }
 
     /** Lets a link carry nothing more that way. */
@@ -157,6 +157,13 @@ final class SimulatedNetwork {
                 return;
             }
         }
+    }
+
+    /** Drops everything that an end sends from now on, and resets its connection. */
+    void dropAndReset(Connection.End end) {
+        end.drops = true;
+        reset(end.connection().client);
+        reset(end.connection().server);
     }
 
     private void reset(Connection.End end) {

@@ -11,10 +11,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * One life of a program on a simulated host, with its clocks.
+ * A process on a simulated host, with its clocks.
  *
- * <p>When it is killed, nothing that it planned happens any more. While it is stopped, all that should happen waits
- * until it goes on. Whatever its tasks throw is a failure of the run.
+ * <p>Once it is killed, none of its scheduled tasks run. While it is paused, they wait until it resumes. Any exception
+ * from a task fails the run.
  */
 final class SimulatedProcess implements InstantSource {
     private final VirtualTime time;

@@ -1,9 +1,11 @@
 package io.skep.simulation;
 
 import com.google.protobuf.Timestamp;
+import io.skep.agent.ClusterNetworking;
 import io.skep.agent.StatusReporter;
 import io.skep.wire.Config;
 import io.skep.wire.ConfigReference;
+import io.skep.wire.EncryptionKey;
 import io.skep.wire.Secret;
 import io.skep.wire.SecretReference;
 import io.skep.wire.Task;
@@ -21,11 +23,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tasks of a foreign agent that keeps nothing across restarts: containers start, run, fail, hang, are slow and
- * stop, as the name of their image says and the seed decides. All end with the program that runs them.
+ * The task runner of a third-party agent that keeps no state across restarts. Containers start, fail, hang and stop
+ * according to their image name and the seed, and all of them end with the agent process.
  */
 final class SimulatedRunner implements NodeTasks {
-    /** Hears of what truly runs on the node. */
+    /** Observes the containers that actually run on a node. */
     interface Witness {
         void assigned(Task task);
 
@@ -36,26 +38,6 @@ final class SimulatedRunner implements NodeTasks {
         /** A task cannot start, because a secret or config that it uses is not here. */
         void misses(Task task, String dependency);
     }
-
-    /** Starts and runs. */
-    static final String GOOD = "good";
-
-    /** Never starts. */
-    static final String BAD = "bad";
-
-    /** Fails after a while. */
-    static final String FLAKY = "flaky";
-
-    /** Takes its time to come and to go. */
-    static final String SLOW = "slow";
-
-    /** Is never there to be started, and does not say so. */
-    static final String HANGING = "hanging";
-
-    /** Is refused by the node. */
-    static final String REFUSED = "refused";
-
-    static final List<String> IMAGES = List.of(GOOD, GOOD, GOOD, BAD, FLAKY, FLAKY, SLOW, HANGING, REFUSED);
 
     private final class Container {
         Task task;
@@ -76,7 +58,7 @@ final class SimulatedRunner implements NodeTasks {
 
         private void become(TaskState next, String error) {
             if (next.getNumber() <= state.getNumber()) {
-                throw verdict.broken("task states never go back", task.getId() + " is " + state + ", not " + next);
+                throw verdict.broken("monotonic task states", task.getId() + " is " + state + ", not " + next);
             }
             boolean ran = isRunning();
             state = next;
@@ -106,7 +88,7 @@ final class SimulatedRunner implements NodeTasks {
         }
 
         private void later(int millisMax, Runnable what) {
-            int bound = is(SLOW) ? 20 * millisMax : millisMax;
+            int bound = is(SimulatedImages.SLOW) ? 20 * millisMax : millisMax;
             underWay = true;
             process.time()
                     .afterNanos(
@@ -134,7 +116,7 @@ final class SimulatedRunner implements NodeTasks {
             }
             switch (state) {
                 case ASSIGNED -> {
-                    if (is(REFUSED) && random.nextBoolean()) {
+                    if (is(SimulatedImages.REFUSED) && random.nextBoolean()) {
                         become(TaskState.REJECTED, "no such image");
                     } else {
                         become(TaskState.ACCEPTED, "");
@@ -146,7 +128,7 @@ final class SimulatedRunner implements NodeTasks {
                     advance();
                 }
                 case PREPARING -> {
-                    if (is(HANGING)) {
+                    if (is(SimulatedImages.HANGING)) {
                         later(2000, () -> {});
                     } else {
                         later(300, () -> {
@@ -161,12 +143,12 @@ final class SimulatedRunner implements NodeTasks {
                         String missing = missing(task);
                         if (missing != null) {
                             witness.misses(task, missing);
-                            become(TaskState.REJECTED, missing + " is not there");
+                            become(TaskState.REJECTED, missing + " not found");
                             return;
                         }
                         become(TaskState.STARTING, "");
                         later(200, () -> {
-                            if (is(BAD)) {
+                            if (is(SimulatedImages.BAD)) {
                                 become(TaskState.FAILED, "exit 1");
                             } else if (task.getDesiredStateValue() < TaskState.SHUTDOWN_VALUE) {
                                 become(TaskState.RUNNING, "");
@@ -187,14 +169,16 @@ final class SimulatedRunner implements NodeTasks {
                         become(TaskState.COMPLETE, "");
                     }
                 });
-            } else if (is(FLAKY)) {
+            } else if (is(SimulatedImages.FLAKY)) {
                 long lifeMillis = 100L + random.nextInt(20_000);
                 String id = task.getId();
                 process.time()
                         .afterNanos(
                                 1_000_000L * lifeMillis,
                                 () -> process.run(() -> {
-                                    if (containers.get(id) == this && state == TaskState.RUNNING && is(FLAKY)) {
+                                    if (containers.get(id) == this
+                                            && state == TaskState.RUNNING
+                                            && is(SimulatedImages.FLAKY)) {
                                         become(
                                                 random.nextInt(4) == 0 ? TaskState.COMPLETE : TaskState.FAILED,
                                                 "exit 2");
@@ -212,6 +196,7 @@ final class SimulatedRunner implements NodeTasks {
     private final Map<String, Container> containers = new LinkedHashMap<>();
     private final Set<String> secrets = new HashSet<>();
     private final Set<String> configs = new HashSet<>();
+    private List<EncryptionKey> networkKeys = List.of();
 
     /**
      * Makes it.
@@ -267,14 +252,14 @@ final class SimulatedRunner implements NodeTasks {
             } else if (told > TaskState.READY_VALUE) {
                 // It ran here before this program began, and ended with the one before.
                 made.state = task.getStatus().getState();
-                made.become(TaskState.FAILED, "the container is gone");
+                made.become(TaskState.FAILED, "container not found");
             } else {
                 made.advance();
             }
             return;
         }
         if (task.getDesiredStateValue() < known.task.getDesiredStateValue()) {
-            throw verdict.broken("task states never go back", task.getId() + " is wanted less than before");
+            throw verdict.broken("monotonic task states", "the desired state of " + task.getId() + " went back");
         }
         known.task = task;
         known.advance();
@@ -309,5 +294,15 @@ final class SimulatedRunner implements NodeTasks {
     @Override
     public Collection<String> tasks() {
         return containers.keySet();
+    }
+
+    @Override
+    public void networking(ClusterNetworking networking) {
+        networkKeys = networking.keys();
+    }
+
+    @Override
+    public List<EncryptionKey> networkKeys() {
+        return networkKeys;
     }
 }

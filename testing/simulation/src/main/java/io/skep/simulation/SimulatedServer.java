@@ -20,10 +20,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC server over the simulated network, which runs real services: streams, flow control, cancellation, deadlines,
- * metadata, and who calls.
+ * A gRPC server over the simulated network that runs the production services, with streams, flow control, cancellation,
+ * deadlines, metadata and caller identity.
  *
- * <p>What a listener of a call hears comes as an event of its own, one after the other, in the context of the call.
+ * <p>The listener of a call is invoked from separate events, in order and in the context of the call.
  */
 final class SimulatedServer implements SimulatedNetwork.Acceptor {
     private final SimulatedNetwork network;

@@ -21,13 +21,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules about the tasks of a slot over time: none is stopped without a reason, a restart waits for its delay, a job
- * does as much at once as it should, and at rest every slot has a live task or no restart left.
+ * Checks the tasks of each slot over time: none is stopped without a reason, a restart waits for its delay, a job runs
+ * at its configured concurrency, and after convergence every slot has a live task or no restart attempts left.
  */
 final class SlotRules {
-    private static final String STOPS = "tasks stop for a reason";
-    private static final String RESTARTS = "restarts as asked";
-    private static final String JOBS = "jobs as asked";
+    private static final String STOPS = "justified task stops";
+    private static final String RESTARTS = "restart policy";
+    private static final String JOBS = "job execution";
 
     private record Series(String serviceId, String slot, Version version, Version iteration) {
         static Series of(Service service, Task task) {
@@ -68,7 +68,7 @@ final class SlotRules {
             }
         }
         checkWaiting(change, service);
-        if (Operators.isJob(service)) {
+        if (Tasks.isJob(service)) {
             checkJob(change, service);
         }
     }
@@ -86,7 +86,7 @@ final class SlotRules {
                             (!Tasks.isTerminal(other) && other.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE)
                                     || (delayed && Series.of(service, other).equals(Series.of(service, task))));
             if (!reason) {
-                throw verdict.broken(RESTARTS, Invariants.describe(task) + " waits for nothing");
+                throw verdict.broken(RESTARTS, Invariants.describe(task) + " waits without a reason");
             }
         }
     }
@@ -99,7 +99,8 @@ final class SlotRules {
     private void checkEnforced(Change change, Task task) {
         if (task.getStatus().getMessage().equals(Tasks.ENFORCED)
                 && Tasks.meets(change.after(), task, task.getSpec().getPlacement())) {
-            throw verdict.broken(STOPS, Invariants.describe(task) + " is rejected, and its node meets its constraints");
+            throw verdict.broken(
+                    STOPS, Invariants.describe(task) + " is rejected although its node meets its constraints");
         }
     }
 
@@ -112,7 +113,7 @@ final class SlotRules {
                 .filter(other -> !other.getId().equals(task.getId()))
                 .toList();
         boolean reason;
-        if (Operators.isJob(service)) {
+        if (Tasks.isJob(service)) {
             reason = !Tasks.isOfThisRun(service, task)
                     || others.stream()
                             .anyMatch(
@@ -140,7 +141,7 @@ final class SlotRules {
             }
         }
         if (!reason) {
-            throw verdict.broken(STOPS, Invariants.describe(task) + " is stopped, and nothing is wrong with it");
+            throw verdict.broken(STOPS, Invariants.describe(task) + " is stopped without a reason");
         }
     }
 
@@ -175,7 +176,8 @@ final class SlotRules {
                 && Tasks.isWanted(task)
                 && change.at().isBefore(restart.due())
                 && !change.lostItsNode(restart.ended())) {
-            throw verdict.broken(RESTARTS, Invariants.describe(task) + " is to start before its restart delay is over");
+            throw verdict.broken(
+                    RESTARTS, Invariants.describe(task) + " is started before its restart delay has passed");
         }
     }
 
@@ -183,7 +185,7 @@ final class SlotRules {
         String name = Tasks.name(job);
         Service earlier = change.earlier(job);
         if (!earlier.getSpec().equals(job.getSpec()) && earlier.getJobStatus().equals(job.getJobStatus())) {
-            throw verdict.broken(JOBS, name + " was updated, and does not run again");
+            throw verdict.broken(JOBS, name + " was updated but did not start a new iteration");
         }
         Set<Long> used = new HashSet<>();
         Set<Long> underWay = new HashSet<>();
@@ -191,7 +193,7 @@ final class SlotRules {
         for (Task task : change.after().tasksOfService(job.getId())) {
             if (!Tasks.isOfThisRun(job, task)) {
                 if (Tasks.isLive(task)) {
-                    throw verdict.broken(JOBS, Invariants.describe(task) + " is of an earlier run");
+                    throw verdict.broken(JOBS, Invariants.describe(task) + " belongs to an earlier iteration");
                 }
             } else if (job.getSpec().hasReplicatedJob()) {
                 used.add(task.getSlot());
@@ -204,8 +206,8 @@ final class SlotRules {
         if (idles || underWay.size() > asked.getMaxConcurrent() || used.size() > asked.getTotalCompletions()) {
             throw verdict.broken(
                     JOBS,
-                    name + " has begun " + used.size() + " of " + asked.getTotalCompletions() + " slots and works on "
-                            + underWay.size() + " of " + asked.getMaxConcurrent() + " at once");
+                    name + " has started " + used.size() + " of " + asked.getTotalCompletions() + " slots and runs "
+                            + underWay.size() + " of " + asked.getMaxConcurrent() + " concurrently");
         }
     }
 
@@ -230,7 +232,7 @@ final class SlotRules {
             Map<String, List<Task>> all = slots;
             slots = new TreeMap<>();
             for (Node node : state.nodes().values()) {
-                if (Goal.fits(node, service)) {
+                if (Tasks.fits(node, service)) {
                     slots.put(node.getId(), all.getOrDefault(node.getId(), List.of()));
                 }
             }
@@ -242,7 +244,7 @@ final class SlotRules {
             boolean unused = tasks.isEmpty() && service.getSpec().hasReplicatedJob();
             if (!unused && tasks.stream().noneMatch(task -> Tasks.isLive(task) || isLast(service, task))) {
                 return "slot " + slot.getKey() + " of " + Tasks.name(service)
-                        + " has no live task, and may be restarted";
+                        + " has no live task although it may be restarted";
             }
         }
         return null;
@@ -253,8 +255,7 @@ final class SlotRules {
         RestartPolicy policy = task.getSpec().getRestart();
         RestartCondition condition = task.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
         return condition == RestartCondition.NONE
-                || (Tasks.is(task, TaskState.COMPLETE)
-                        && (condition != RestartCondition.ANY || Operators.isJob(service)))
+                || (Tasks.is(task, TaskState.COMPLETE) && (condition != RestartCondition.ANY || Tasks.isJob(service)))
                 || (policy.getMaxAttempts() > 0
                         && ends.getOrDefault(Series.of(service, task), 0) > policy.getMaxAttempts());
     }

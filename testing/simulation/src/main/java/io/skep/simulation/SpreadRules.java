@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** The rules about where tasks stay and go: none stays on a node that is lost, and replicas spread evenly. */
+/** Checks that no task stays on a lost node and that replicas are spread evenly. */
 final class SpreadRules {
     private static final String RULE = "placement";
 
@@ -69,7 +69,7 @@ final class SpreadRules {
         List<Task> placed = tasks.stream()
                 .filter(each ->
                         each.before() == null || each.before().getNodeId().isEmpty())
-                .map(Change.OfTask::task)
+                .map(Change.OfTask::asScheduled)
                 .filter(task -> !task.getNodeId().isEmpty())
                 .toList();
         if (placed.stream().map(Task::getSpecVersion).distinct().count() != 1) {
@@ -85,7 +85,7 @@ final class SpreadRules {
                         && Reasons.takes(state, node, task)) {
                     throw verdict.broken(
                             RULE,
-                            Invariants.describe(task) + " was placed, and " + node.getId() + " has fewer replicas");
+                            Invariants.describe(task) + " was placed although " + node.getId() + " has fewer replicas");
                 }
             }
         }

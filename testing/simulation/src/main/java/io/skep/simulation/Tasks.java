@@ -3,6 +3,7 @@ package io.skep.simulation;
 import com.google.protobuf.Timestamp;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Placement;
@@ -19,7 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What the rules ask about tasks and services. None of it uses the code that the rules check. */
+/** Predicates on tasks, services and nodes for the invariants, written independently of the code under test. */
 final class Tasks {
     /** The message of a task that the leader rejected because its node no longer fits. */
     static final String ENFORCED = "task rejected by constraint enforcer";
@@ -105,7 +106,7 @@ final class Tasks {
     /** Returns whether the node of a task meets constraints. */
     static boolean meets(ClusterState state, Task task, Placement placement) {
         Node node = state.nodes().get(task.getNodeId());
-        return node != null && placement.getConstraintsList().stream().allMatch(each -> Operators.matches(each, node));
+        return node != null && placement.getConstraintsList().stream().allMatch(each -> matches(each, node));
     }
 
     /**
@@ -137,5 +138,39 @@ final class Tasks {
 
     static Duration duration(com.google.protobuf.Duration duration) {
         return Duration.ofSeconds(duration.getSeconds(), duration.getNanos());
+    }
+
+    static boolean isJob(Service service) {
+        return service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob();
+    }
+
+    /** Returns whether a node is one that the constraint asks for; understands those that are used here. */
+    static boolean matches(String constraint, Node node) {
+        boolean equal = constraint.contains("==");
+        String[] parts = constraint.split("[=!]=", 2);
+        String actual = switch (parts[0]) {
+            case "node.labels.zone" -> node.getSpec().getAnnotations().getLabelsOrDefault("zone", "");
+            case "node.role" -> node.getRole() == NodeRole.MANAGER ? "manager" : "worker";
+            case "node.hostname" -> node.getDescription().getHostname();
+            default -> throw new IllegalArgumentException("unknown constraint: " + constraint);
+        };
+        return actual.equalsIgnoreCase(parts[1]) == equal;
+    }
+
+    /** Returns whether a global service may begin a task on a node. */
+    static boolean fits(Node node, Service service) {
+        return node.getStatus().getState() == NodeStatus.State.READY
+                && node.getSpec().getAvailability() == Availability.ACTIVE
+                && fits(node, service.getSpec().getTask().getPlacement());
+    }
+
+    /** Returns whether a node is one of those that a task asks for. */
+    static boolean fits(Node node, Placement placement) {
+        var platform = node.getDescription().getPlatform();
+        return placement.getConstraintsList().stream().allMatch(each -> matches(each, node))
+                && (placement.getPlatformsCount() == 0
+                        || placement.getPlatformsList().stream()
+                                .anyMatch(each -> each.getOs().equals(platform.getOs())
+                                        && each.getArchitecture().equals(platform.getArchitecture())));
     }
 }

@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What happens in a run, one line each, for those who want to read it. The key to the lines is docs/simulation.md. */
+/** Writes one line per event when tracing is enabled. The format is documented in docs/simulation.md. */
 final class Trace {
     private final VirtualTime time;
     private final @Nullable Consumer<String> out;

@@ -16,18 +16,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The rules about the course of a rolling update: how many slots it replaces at once and how fast, when it must pause
- * or roll back and when it must not, and how long it watches for failures.
- */
+/** Checks rolling updates: parallelism, delay, failure action and monitoring period. */
 final class UpdateRules {
-    private static final String RULE = "updates as configured";
+    private static final String RULE = "update policy";
     private static final Duration MONITOR_DEFAULT = Duration.ofSeconds(5);
 
     /** More than any cluster of the simulation has. */
     private static final int NODES_MAX = 16;
 
-    /** A task that an update made to replace one that was still live. */
+    /** A task that an update created to replace a live one. */
     private static final class Attempt {
         final long term;
 
@@ -56,7 +53,7 @@ final class UpdateRules {
     }
 
     void check(Change change, Service service, List<Change.OfTask> tasks) {
-        if (Operators.isJob(service)) {
+        if (Tasks.isJob(service)) {
             return;
         }
         Service earlier = change.earlier(service);
@@ -72,7 +69,7 @@ final class UpdateRules {
             if (attempt != null) {
                 note(change, service, attempt, each);
             } else if (each.before() == null && replacesLiveTask(change, service, each.task())) {
-                require(!Tasks.isPaused(service) || !Tasks.isPaused(earlier), service, "goes on while it is paused");
+                require(!Tasks.isPaused(service) || !Tasks.isPaused(earlier), service, "continues while it is paused");
                 progress.attempts().put(each.id(), new Attempt(change.term()));
                 begins = true;
             }
@@ -85,7 +82,7 @@ final class UpdateRules {
                                     .getContainer()
                                     .equals(service.getSpec().getTask().getContainer())),
                     service,
-                    "does not begin");
+                    "does not start");
         }
         if (begins && Tasks.isUpdating(service)) {
             checkPace(change, service, progress);
@@ -181,7 +178,7 @@ final class UpdateRules {
         require(
                 failures == 0 || (float) failures / slots <= config.getMaxFailureRatio(),
                 service,
-                "goes on after " + failures + " failures");
+                "continues after " + failures + " failures");
         if (!Tasks.isUpdating(service)) {
             for (Attempt each : attempts) {
                 require(
@@ -198,15 +195,18 @@ final class UpdateRules {
                         || change.tasks().getOrDefault(service.getId(), List.of()).stream()
                                 .anyMatch(each -> each.after() == null),
                 service,
-                "is given up, and no task has failed");
+                "is aborted although no task failed");
         if (change.rolledBack(service)) {
             // Unless a command changed it in the same step.
             if (!service.getSpecVersion().equals(earlier.getSpecVersion())) {
                 require(
                         earlier.getSpec().getUpdate().getFailureAction() == FailureAction.ROLLBACK,
                         service,
-                        "is rolled back unasked");
-                require(service.getSpec().equals(earlier.getPreviousSpec()), service, "is rolled back to another spec");
+                        "is rolled back although its failure action is not rollback");
+                require(
+                        service.getSpec().equals(earlier.getPreviousSpec()),
+                        service,
+                        "is rolled back to the wrong spec");
             }
             return;
         }
@@ -217,6 +217,6 @@ final class UpdateRules {
         require(
                 action == FailureAction.PAUSE || (action == FailureAction.ROLLBACK && cannotRollBack),
                 service,
-                "is paused, and its failure action is " + action);
+                "is paused although its failure action is " + action);
     }
 }

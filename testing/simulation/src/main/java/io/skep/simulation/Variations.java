@@ -16,7 +16,7 @@ import io.skep.wire.UpdateConfig.FailureAction;
 import java.util.List;
 import java.util.Random;
 
-/** Gives what users wish for the features of a run's {@link Mix}. */
+/** Adds the features of a run's {@link Mix} to generated specs. */
 final class Variations {
     private static final float[] FAILURE_RATIOS = {0, 0, 0, 0.3f, 0.6f};
 

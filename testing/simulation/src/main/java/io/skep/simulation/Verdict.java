@@ -2,7 +2,7 @@ package io.skep.simulation;
 
 import org.jspecify.annotations.Nullable;
 
-/** The first thing in a run that must never happen, wherever it was noticed. */
+/** Records the first invariant violation of a run. */
 final class Verdict {
     private @Nullable Violation first;
 

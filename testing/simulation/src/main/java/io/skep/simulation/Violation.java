@@ -1,6 +1,6 @@
 package io.skep.simulation;
 
-/** Something happened that must never happen. */
+/** Signals that an invariant was violated. */
 final class Violation extends RuntimeException {
     private final String text;
 

@@ -6,16 +6,16 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time of a simulation: all that is going to happen, in order. Nothing else runs code, so a run is decided by its
- * seed alone. Time passes only between events.
+ * The event queue and clock of a run. All code runs from its events, so the seed alone determines a run. Time advances
+ * only between events.
  *
- * <p>Events of the same moment happen in the order in which they were planned. A fingerprint of all that happened tells
- * whether two runs were the same.
+ * <p>Simultaneous events run in the order in which they were scheduled. A fingerprint of all events shows whether two
+ * runs were identical.
  */
 final class VirtualTime {
     static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
-    /** Something that is going to happen, unless it is cancelled. */
+    /** A scheduled event that can be cancelled. */
     static final class Event implements Comparable<Event> {
         private final long at;
         private final long order;

@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** What users of a simulated cluster ask for, as chance has it: services, jobs and networks, and changes of them. */
+/** Generates random service, job and network specs, and changes to them. */
 final class Wishes {
     private static final int REPLICAS_MAX = 8;
     private static final long GIBIBYTE = 1L << 30;

@@ -25,11 +25,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * One run: a cluster whose managers, dispatchers and agents are the real ones, in one thread and under virtual time.
+ * One run: a cluster of production managers, dispatchers and agents, on one thread and in virtual time.
  *
- * <p>A run has three parts. The cluster comes together. Then operators and bad luck do what the {@link Plan} says. Then
- * all that was broken is made good, and the cluster has {@link #GOAL_NANOS} to come to what is wanted of it; and
- * nothing may be left of what was. The rules of {@link Invariants} hold all the time.
+ * <p>A run has three phases. The cluster forms. Operations and faults follow the {@link Plan}. Then all faults are
+ * healed, and the cluster has {@link #GOAL_NANOS} to converge, without leaks. The {@link Invariants} hold throughout.
  */
 final class World {
     /** How long the cluster may take to be as it should be, once nothing bad happens any more. */
@@ -41,14 +40,31 @@ final class World {
     private static final int EVENTS_AT_ONCE_MAX = 200_000;
 
     /**
-     * What became of a run.
+     * The outcome of a run.
      *
-     * @param violation the rule that was broken, or null
-     * @param nanos how long it lasted, in virtual time
-     * @param fingerprint equal for equal runs
-     * @param summary numbers about it
+     * @param violation the violated invariant, or null
+     * @param nanos the duration in virtual time
+     * @param fingerprint equal for identical runs
+     * @param summary counts of commits, elections and requests
      */
-    record Result(@Nullable Violation violation, long nanos, long events, long fingerprint, String summary) {}
+    record Result(@Nullable Violation violation, long nanos, long events, long fingerprint, String summary) {
+        /** Describes the outcome, with the causes of a violation. */
+        String describe() {
+
+            if (violation == null) {
+                return "all invariants hold";
+            }
+            StringBuilder text = new StringBuilder("BROKEN: ").append(violation.getMessage());
+            for (Throwable cause = violation.getCause(); cause != null; cause = cause.getCause()) {
+                text.append("\n  caused by ").append(cause);
+                StackTraceElement[] stack = cause.getStackTrace();
+                for (int i = 0; i < Math.min(stack.length, 15); i++) {
+                    text.append("\n    at ").append(stack[i]);
+                }
+            }
+            return text.toString();
+        }
+    }
 
     private final Plan plan;
     private final VirtualTime time = new VirtualTime();
@@ -81,14 +97,14 @@ final class World {
     /** Runs a plan to its end, or to the first broken rule. */
     static Result run(Plan plan, @Nullable Consumer<String> out) {
         World world = new World(plan, out);
-        SimulatedLogs.to(world.new Logs());
+        LogCapture.setSink(world.new Logs());
         try {
             return Context.ROOT.call(world::run);
         } catch (Exception e) {
             throw new IllegalStateException("the simulation of seed " + plan.seed() + " failed", e);
         } finally {
             world.boards.forEach(Board::discard);
-            SimulatedLogs.to(null);
+            LogCapture.setSink(null);
         }
     }
 
@@ -316,13 +332,14 @@ final class World {
 
     /** Ends all that is bad, but for a worker that may be lost for good. */
     private void calmDown() {
-        trace.say("calm", "", () -> "everything is made good");
+        trace.say("heal", "", () -> "all faults healed");
         calm = true;
         quorum.calm();
         network.mendAll();
         boolean losesOne = random.nextInt(3) == 0;
         for (Board board : boards) {
             board.host.diskDelayNanos = 0;
+            board.host.reportsUntilLoss = 0;
             board.goOn();
             Node node = board.nodeId == null ? null : invariants.state().nodes().get(board.nodeId);
             if (losesOne
@@ -330,7 +347,7 @@ final class World {
                     && node.getSpec().getDesiredRole() == NodeRole.WORKER
                     && !board.hasManagerCertificate()) {
                 losesOne = false;
-                trace.say("fault", board.name(), () -> "is lost for good");
+                trace.say("fault", board.name(), () -> "lost permanently");
                 board.crash(true);
                 board.lost = true;
             }
@@ -351,7 +368,7 @@ final class World {
                 if (restFrom < 0 || !tasks.equals(settled)) {
                     restFrom = time.nanos();
                     settled = tasks;
-                    missing = "tasks change again and again";
+                    missing = "tasks keep changing";
                 }
                 if (time.nanos() - restFrom >= REST_NANOS) {
                     checkRest();
@@ -371,8 +388,7 @@ final class World {
             }
         }
         if (verdict.first() == null) {
-            var _ = verdict.broken(
-                    "the wanted state is reached", "after " + GOAL_NANOS / 1_000_000_000L + " s: " + missing);
+            var _ = verdict.broken("convergence", "after " + GOAL_NANOS / 1_000_000_000L + " s: " + missing);
         }
     }
 
@@ -397,12 +413,12 @@ final class World {
             count = time.nanos() == at ? count + 1 : 0;
             at = time.nanos();
             if (count > EVENTS_AT_ONCE_MAX) {
-                var _ = verdict.broken("time goes on", "something happens again and again without time passing");
+                var _ = verdict.broken("no livelock", "events keep running without time advancing");
             }
         }
     }
 
-    private final class Logs implements SimulatedLogs.Sink {
+    private final class Logs implements LogCapture.Sink {
         @Override
         public boolean wants(Level level) {
             return level == Level.ERROR || (trace.isOn() && level.toInt() >= Level.INFO.toInt());
@@ -412,7 +428,7 @@ final class World {
         public void logged(Level level, String logger, String text, @Nullable Throwable cause) {
             trace.say("log", "", () -> level + " " + logger + ": " + text);
             if (level == Level.ERROR) {
-                verdict.unexpected(new IllegalStateException(logger + " logs an error: " + text, cause));
+                verdict.unexpected(new IllegalStateException(logger + " logged an error: " + text, cause));
             }
         }
     }

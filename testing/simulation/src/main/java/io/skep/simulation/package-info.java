@@ -1,4 +1,4 @@
-/** The whole control plane in one thread, under virtual time, with faults from a seed. */
+/** Deterministic simulation of the control plane on one thread, in virtual time, with seeded fault injection. */
 @NullMarked
 package io.skep.simulation;
 

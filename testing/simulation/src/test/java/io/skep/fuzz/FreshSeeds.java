@@ -8,7 +8,7 @@ import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
-/** Gives properties another seed and more tries than they have as tests, when {@link Fuzz} says so. */
+/** Gives jqwik properties a new seed and more tries when {@link Fuzz} runs them. */
 public final class FreshSeeds implements AroundPropertyHook {
     static final String SEED = "skep.fuzz.seed";
     static final int TIMES = 10;

@@ -30,16 +30,16 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * The command {@code bin/fuzz}: the properties of all parsers, those with the tag {@code parser}, one after the other
- * and again with fresh seeds, as long as there is time.
+ * The command {@code bin/fuzz}: runs all properties tagged {@code parser} repeatedly with fresh seeds until the time is
+ * up.
  */
 public final class Fuzz {
     private static final String USAGE = """
-            usage: fuzz --minutes N                  try all parsers with fresh seeds
-                   fuzz --seed S --only CLASS#METHOD try one property as it was tried when it failed
+            usage: fuzz --minutes N                  fuzz all parsers with fresh seeds
+                   fuzz --seed S --only CLASS#METHOD replay one failed property
             """;
 
-    /** A parser that is that long busy with one property does not refuse quickly. */
+    /** A property that runs this long means that a parser hangs on some input. */
     private static final Duration BUSY_MAX = Duration.ofMinutes(5);
 
     private record Property(String id, String name) {}
@@ -79,7 +79,7 @@ public final class Fuzz {
                 .filter(property -> property.name().contains(only))
                 .toList();
         if (properties.isEmpty()) {
-            out.println("there is no property " + only);
+            out.println("property not found: " + only);
             return 2;
         }
         long end = System.nanoTime() + (long) (minutes * TimeUnit.MINUTES.toNanos(1));
@@ -96,7 +96,7 @@ public final class Fuzz {
                         : seed;
                 if (!holds(property, used)) {
                     failed.add(property.name());
-                    out.printf("repeat it: bin/fuzz --seed %s --only %s%n", used, property.name());
+                    out.printf("replay: bin/fuzz --seed %s --only %s%n", used, property.name());
                 }
             }
         } while (System.nanoTime() - end < 0 && failed.size() < properties.size());
@@ -153,13 +153,13 @@ public final class Fuzz {
             over.countDown();
         });
         if (!over.await(BUSY_MAX.toSeconds(), TimeUnit.SECONDS)) {
-            out.println(property.name() + " is busy for minutes, here:");
+            out.println(property.name() + " timed out at:");
             for (StackTraceElement each : runs.getStackTrace()) {
                 out.println("    " + each);
             }
             return false;
         }
-        failures.forEach(failure -> out.println(property.name() + " does not hold: " + failure));
+        failures.forEach(failure -> out.println(property.name() + " failed: " + failure));
         return failures.isEmpty();
     }
 }

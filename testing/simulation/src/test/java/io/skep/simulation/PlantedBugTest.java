@@ -11,12 +11,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The simulation finds bugs that are planted; {@code bin/simulate --planted} tries all of them. */
+/** Checks that the simulation finds planted bugs; {@code bin/simulate --planted} tries all of them. */
 class PlantedBugTest {
     private final Planting planting = new Planting(
-            Path.of("../.."), System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")));
+            Path.of("../.."),
+            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+            Simulate.class);
 
-    /** Who changes a line in which one is planted learns of it here. */
+    /** Fails when a change to the product code invalidates a planted bug. */
     @Test
     void allFitTheSourcesAsTheyAre(@TempDir Path folder) throws IOException {
         List<PlantedBug> left = new ArrayList<>(PlantedBug.ALL);
@@ -39,17 +41,16 @@ class PlantedBugTest {
 
         int status = MutationTesting.run(planting, new MutationTesting.Settings(5, 1, 1, 1, only), lines::add);
 
-        assertThat(lines)
-                .contains("control: 1 of 1 mutants are reached", "    1 killed by \"acknowledged is done, once\"");
+        assertThat(lines).contains("control: 1 of 1 mutants are reached", "    1 killed by \"exactly-once requests\"");
         assertThat(status).isZero();
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "the answer to a request is not remembered",
+                "request outcomes are not recorded",
                 "reserved memory is not counted",
-                "an update is called over before its last tasks run",
+                "an update completes before its last tasks run",
             })
     void aPlantedBugBreaksItsRule(String name) throws IOException, InterruptedException {
         PlantedBug planted = PlantedBug.ALL.stream()

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** That the simulated network treats what it carries as the comments of its classes say. */
+/** Checks the delivery guarantees and faults of the simulated network. */
 class SimulatedNetworkTest {
     private static final long MILLISECOND = 1_000_000;
     private static final long SECOND = 1000 * MILLISECOND;
@@ -31,7 +31,7 @@ class SimulatedNetworkTest {
     private final Side atServer = new Side();
     private final List<Status> refusals = new ArrayList<>();
 
-    /** What one side of the connection saw. */
+    /** The events that one end of the connection received. */
     private final class Side implements Connection.Receiver {
         Connection.@Nullable End end;
         final List<Integer> numbers = new ArrayList<>();

@@ -23,18 +23,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs of the simulation: those in which something was once wrong, and one fresh seed after the other for a while. The
- * property {@code skep.simulation.seconds} says how long, {@code skep.simulation.start} where to begin.
+ * Runs the regression plans, then fresh seeds for a limited time. The property {@code skep.simulation.seconds} sets the
+ * duration, and {@code skep.simulation.start} the first seed.
  *
- * <p>Without that, the sources of what is simulated decide where: each change of them is tested with seeds that nobody
- * has run before, and the same sources with the same seeds, so who changes them sees what everybody will see.
+ * <p>By default the first seed is derived from the simulated sources: every change is tested with new seeds, and the
+ * same sources always get the same seeds, so results are reproducible.
  */
 class SimulationTest {
     private static final String SECONDS_DEFAULT = "15";
     private static final long SEEDS_PER_CHANGE = 1_000_000;
 
-    /** The rooms that run in the simulation. */
-    private static final List<String> ROOMS = List.of(
+    /** The modules that run in the simulation. */
+    private static final List<String> MODULES = List.of(
             "base/wire",
             "base/certs",
             "cluster/raft",
@@ -57,7 +57,7 @@ class SimulationTest {
     @MethodSource("plans")
     void whatWasOnceWrongStaysRight(Path plan) throws IOException {
         Result result = World.run(Plan.parse(Files.readString(plan)), null);
-        assertThat(Simulate.describe(result)).isEqualTo("all rules kept");
+        assertThat(result.describe()).isEqualTo("all invariants hold");
     }
 
     @ParameterizedTest
@@ -97,18 +97,18 @@ class SimulationTest {
             Result result = World.run(Plan.of(seed), null);
             if (result.violation() != null) {
                 fail(
-                        "seed %1$d: %2$s%nreplay it: bin/simulate --seed %1$d --trace%ncut it down: bin/simulate --seed %1$d --shrink"
-                                .formatted(seed, Simulate.describe(result)));
+                        "seed %1$d: %2$s%nreplay: bin/simulate --seed %1$d --trace%nshrink: bin/simulate --seed %1$d --shrink"
+                                .formatted(seed, result.describe()));
             }
             runs++;
         }
-        System.out.println(runs + " seeds keep all rules");
+        System.out.println(runs + " seeds passed");
     }
 
     private static long startOfTheseSources() throws IOException {
         CRC32C sum = new CRC32C();
-        for (String room : ROOMS) {
-            try (Stream<Path> files = Files.walk(Path.of("../..", room, "src", "main"))) {
+        for (String module : MODULES) {
+            try (Stream<Path> files = Files.walk(Path.of("../..", module, "src", "main"))) {
                 for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
                     sum.update(file.toString().getBytes(StandardCharsets.UTF_8));
                     sum.update(Files.readAllBytes(file));

@@ -1,0 +1,5 @@
+/** The deterministic environment of a run: virtual time, hosts, processes, executors, the network and gRPC. */
+@NullMarked
+package io.skep.simulation.environment;
+
+import org.jspecify.annotations.NullMarked;

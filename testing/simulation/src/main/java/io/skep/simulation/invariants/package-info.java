@@ -1,0 +1,5 @@
+/** The invariants that are checked after every committed entry, request and container event. */
+@NullMarked
+package io.skep.simulation.invariants;
+
+import org.jspecify.annotations.NullMarked;

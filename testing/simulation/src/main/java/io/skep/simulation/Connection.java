@@ -23,7 +23,7 @@ final class Connection {
 
     /** The keepalive mechanism by which an end detects a dead peer. */
     enum Watch {
-        /** Its program sends pings that the other program answers, every two seconds. */
+        /** Application-level pings every two seconds. */
         PINGS(2_000_000_000L, 4_000_000_000L),
         /** Its kernel sends probes that the other kernel answers, every second; it gives up soon. */
         PROBES(4_500_000_000L, 5_500_000_000L),
@@ -78,7 +78,7 @@ final class Connection {
                 && (end.watch != Watch.PINGS || (end.answers() && other(end).answers()));
     }
 
-    /** Takes note that the path may be broken. The last probe was answered up to a second before. */
+    /** Records that the path may be broken. The last probe was answered up to a second before. */
     void listen(long sinceProbeNanos) {
         if (silentSinceNanos < 0 && !isPassable()) {
             silentSinceNanos = network.time().nanos() - sinceProbeNanos;
@@ -235,7 +235,7 @@ final class Connection {
             }
         }
 
-        /** Ends it in order; the other end hears of it after all that was sent. */
+        /** Closes gracefully; the peer receives all sent frames first. */
         void close() {
             if (open) {
                 send(new Fin());
@@ -251,7 +251,7 @@ final class Connection {
             }
         }
 
-        /** The program that held this end is gone. */
+        /** Releases this end without notifying the peer. */
         void forget() {
             open = false;
             closedNanos = network.time().nanos();
@@ -259,7 +259,7 @@ final class Connection {
             network.ended(Connection.this);
         }
 
-        /** The program was killed: its host closes the connection for it. */
+        /** Closes the connection as the kernel does for a killed process. */
         void closedByHost() {
             End other = other(this);
             if (open) {

@@ -262,7 +262,7 @@ final class Goal {
         return over && (policy.getCondition() == RestartCondition.NONE || policy.getMaxAttempts() > 0);
     }
 
-    /** What truly runs is what the state says. */
+    /** Compares what is on the nodes with the cluster state. */
     private @Nullable String tasks(ClusterState state) {
         for (Task task : state.tasks().values()) {
             Node node = state.nodes().get(task.getNodeId());

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GossipRules {
     /**
-     * How long all may take, once nothing bad happens any more: a node that cannot be sure of itself is slow to judge.
+     * The time allowed for convergence after the last fault; a node with poor local health is slow to suspect others.
      */
     private static final long AGREED_NANOS = 120_000_000_000L;
 

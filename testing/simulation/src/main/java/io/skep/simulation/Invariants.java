@@ -743,7 +743,7 @@ final class Invariants {
         return false;
     }
 
-    /** A container truly starts. */
+    /** Records and checks the start of a container. */
     void starts(String nodeId, Task task) {
         trace.say("starts", nodeId, () -> describe(task));
         running.put(task.getId(), new Running(task, nodeId));
@@ -786,7 +786,7 @@ final class Invariants {
         trace.say("ends", nodeId, () -> "task " + shortened(taskId));
     }
 
-    /** Returns the ids of the tasks whose containers truly run on a node. */
+    /** Returns the ids of the tasks whose containers run on a node. */
     Set<String> running(String nodeId) {
         Set<String> found = new HashSet<>();
         for (Running each : running.values()) {

@@ -104,7 +104,7 @@ final class LogDisk {
         baseTerm = term;
     }
 
-    /** Begins anew behind a snapshot of the leader, or keeps what follows it. */
+    /** Installs a snapshot from the leader, keeping the later entries if the log matches. */
     void install(Snapshot installed) {
         snapshot = installed;
         seats = null;

@@ -96,7 +96,7 @@ final class Mix {
     /** The images that services have. */
     final List<String> images;
 
-    /** Whether nodes run tasks with the real task manager, and not as a foreign agent would. */
+    /** Whether nodes run tasks with the real task manager, and not as a third-party agent would. */
     final boolean taskManagers;
 
     /** Whether task managers keep their tasks in real files. */
@@ -135,7 +135,7 @@ final class Mix {
         List<String> chosen = new ArrayList<>(List.of(SimulatedImages.GOOD));
         SimulatedImages.IMAGES.stream().filter(image -> random.nextBoolean()).forEach(chosen::add);
         images = List.copyOf(chosen);
-        // Some runs are all operators, some are mostly bad luck.
+        // Some runs have only operations, others mostly faults.
         int faultWeight = random.nextInt(4);
         for (Deed.Kind kind : Deed.Kind.values()) {
             if (kind.isSupplementary()) {
@@ -181,7 +181,10 @@ final class Mix {
         throw new IllegalStateException("weights do not add up");
     }
 
-    /** Decides whether one more service, network or operation has a feature. Takes no chance where none may. */
+    /**
+     * Decides whether one more service, network or operation has a feature. Draws no random number for an absent
+     * feature.
+     */
     boolean has(Feature feature, Random random) {
         int percent = percents.getOrDefault(feature, 0);
         return percent > 0 && random.nextInt(100) < percent;

@@ -61,7 +61,7 @@ final class NetworkRules {
 
     private final Verdict verdict;
 
-    /** For each address at which a container truly runs, its task. */
+    /** The task of the running container at each address. */
     private final Map<String, String> inUse = new HashMap<>();
 
     NetworkRules(Verdict verdict) {
@@ -138,7 +138,7 @@ final class NetworkRules {
         }
     }
 
-    // What truly runs
+    // Running containers
 
     /**
      * A container begins, with the addresses that its node was told. Others may have them when the task was given up:

@@ -67,7 +67,7 @@ final class Operators {
     private static final int AT_ONCE = 4;
     private static final int AT_ONCE_NANOS = 40_000_000;
 
-    /** What people ask for while the rules change. */
+    /** The operations that run concurrently with a change of access rules. */
     private static final List<Deed.Kind> ASKED_BESIDE = List.of(
             Deed.Kind.CREATE_SERVICE,
             Deed.Kind.UPDATE_SERVICE,
@@ -84,7 +84,7 @@ final class Operators {
     private final Variations variations;
     private final List<Command> sent = new ArrayList<>();
     private final Set<String> askedAtOnce = new HashSet<>();
-    /** Whether people have certificates that rules name. */
+    /** Whether requests carry user identities. */
     private boolean haveNames;
 
     private int acknowledged;
@@ -143,7 +143,7 @@ final class Operators {
             return;
         }
         variations.vary(command, manager.store.state(), random);
-        // By a chance of its own, so that a run without people is what it was.
+        // A separate random source, so that identities do not change the rest of the run.
         Random people = new Random(~deed.seed());
         if (haveNames && deed.kind() != Deed.Kind.CHANGE_RULES && people.nextInt(4) > 0) {
             Callers.sign(command, people);
@@ -183,7 +183,7 @@ final class Operators {
         }
     }
 
-    /** Lets people ask for more at the moment at which the rules change. */
+    /** Sends more requests at the moment when the access rules change. */
     private void askBeside(Deed change) {
         haveNames = true;
         Random random = new Random(change.seed() + 1);
@@ -255,7 +255,7 @@ final class Operators {
     }
 
     /**
-     * Takes note of a failure.
+     * Records and checks a failed request.
      *
      * @param counts false when somebody else asked the same meanwhile: this one may have been refused before the other
      *     was not

@@ -28,7 +28,7 @@ record Plan(
         long faultsEndNanos,
         boolean varied,
         List<Deed> deeds) {
-    /** When the cluster is complete and the first deed may be done. */
+    /** The time of the first action, once the cluster has formed. */
     static final long BEGIN_NANOS = 6_000_000_000L;
 
     private static final int GOSSIP_ONE_IN = 4;
@@ -38,7 +38,7 @@ record Plan(
     private static final long JOB_RUNNING_NANOS = 500_000_000;
     private static final long OPENING_STEP_NANOS = 50_000_000;
 
-    /** How soon one deed of a burst follows another: within a commit, within the start of a task, within a delay. */
+    /** How soon one action of a burst follows another: within a commit, within the start of a task, within a delay. */
     private static final long[] BURST_NANOS = {3_000_000, 300_000_000, 2_000_000_000};
 
     private static final int[] MANAGERS = {1, 3, 3, 3, 3, 5};
@@ -81,7 +81,7 @@ record Plan(
         return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, true, deeds);
     }
 
-    /** In some runs people have roles, and these change. All else is as it would be without, by a chance of its own. */
+    /** Adds changes of access rules, from a separate random source so that the other actions stay the same. */
     private static void addRules(List<Deed> deeds, long seed, long length) {
         Random random = new Random(seed * 0x9E3779B97F4A7C15L + 2);
         int count = 10 + random.nextInt(30);

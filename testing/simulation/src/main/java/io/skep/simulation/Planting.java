@@ -58,7 +58,7 @@ final class Planting {
         return options.getLast();
     }
 
-    /** Compiles bugs, at most one in each class, into a folder. */
+    /** Compiles bugs, at most one in each class, into a directory. */
     void compile(List<PlantedBug> bugs, Path into) throws IOException {
         JavaCompiler compiler =
                 Objects.requireNonNull(ToolProvider.getSystemJavaCompiler(), "planting bugs requires a JDK");
@@ -85,7 +85,7 @@ final class Planting {
         }
     }
 
-    /** Prepares a JVM in which the classes of a folder replace the real ones. */
+    /** Prepares a JVM in which the classes of a directory replace the real ones. */
     ProcessBuilder java(Path folder, List<String> flags, Class<?> entryPoint, List<String> arguments) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -83,7 +83,7 @@ final class Quorum {
         return elections;
     }
 
-    /** From now on no message is lost for no reason, and nobody loses office for none. */
+    /** Stops random message loss and forced leader changes. */
     void calm() {
         messagesSuffer = false;
         armed.clear();
@@ -133,7 +133,7 @@ final class Quorum {
         }
     }
 
-    /** The program of a manager ended, and its machine says so to all that are connected with it. */
+    /** Notifies the other managers that a manager's connections have closed. */
     void disconnected(SimulatedConsensus ended) {
         for (SimulatedConsensus other : live.values()) {
             time.afterNanos(network.latencyNanos(ended.host(), other.host()), () -> {
@@ -168,7 +168,7 @@ final class Quorum {
         return history.size();
     }
 
-    /** Lets the leader lose its office when it comes to this moment for the so many-th time from now. */
+    /** Deposes the leader when it reaches this point for the given number of times. */
     void arm(Moment moment, int count) {
         armed.put(moment, count);
     }
@@ -229,7 +229,7 @@ final class Quorum {
         });
     }
 
-    /** Returns the manager that has a vote, unless it is off or began anew since it got it. */
+    /** Returns the manager that has a vote, unless it is down or has lost its log since it became a voter. */
     private @Nullable SimulatedConsensus voter(Seat seat) {
         SimulatedConsensus found = live.get(seat.nodeId());
         return found != null && found.disk() == seat.disk() ? found : null;
@@ -251,7 +251,7 @@ final class Quorum {
         }
         SimulatedConsensus chosen = candidates.get(random.nextInt(candidates.size()));
         List<SimulatedConsensus> voters = voters(chosen);
-        // A leader whose vote is not needed goes on believing in itself until it hears of the new one.
+        // A leader whose vote is not needed stays a stale leader until it learns of the new one.
         List<SimulatedConsensus> others = voters.stream()
                 .filter(voter -> voter == chosen || !voter.leads())
                 .toList();

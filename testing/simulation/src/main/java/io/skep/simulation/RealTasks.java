@@ -53,9 +53,9 @@ final class RealTasks implements NodeTasks {
     private @Nullable ClusterNetworking networking;
 
     /**
-     * Makes it.
+     * Creates the task manager.
      *
-     * @param managers hears whom to ask first in gossip
+     * @param managers receives the gossip seeds
      */
     RealTasks(
             World world,

@@ -24,7 +24,7 @@ final class Reasons {
     private final Set<String> taken;
 
     /**
-     * Makes it.
+     * Creates a check of one state.
      *
      * @param taken all addresses and published ports that belong to somebody
      */

@@ -179,7 +179,7 @@ final class SimulatedConsensus implements Consensus {
 
     // Leading
 
-    /** Takes note of a vote that this manager gave. */
+    /** Records that this manager voted. */
     void voted(long term) {
         if (leads) {
             resign();
@@ -257,7 +257,7 @@ final class SimulatedConsensus implements Consensus {
         return known != null && known.disk == seat.disk() ? known.round : 0;
     }
 
-    /** A manager that hears nothing for a while no longer knows who leads. */
+    /** Forgets the leader after a time without contact. */
     void checkContact() {
         if (!leads
                 && leadership.leaderId() != null
@@ -577,7 +577,7 @@ final class SimulatedConsensus implements Consensus {
                                 disk.synced(index);
                                 advanceCommit();
                             }
-                            // A reign that began meanwhile has an entry of its own to write.
+                            // A term that began in the meantime has its own entry to sync.
                             if (leads && disk.synced() < disk.last()) {
                                 sync();
                             }
@@ -852,7 +852,7 @@ final class SimulatedConsensus implements Consensus {
         });
     }
 
-    /** Who waits for the vote of a manager that is taken out hears of it when that is done. */
+    /** Fails a pending addition of a member once its removal completes. */
     private void endAddition(String nodeId) {
         CompletableFuture<Void> addition = changes.remove(nodeId);
         CompletableFuture<Void> removal = changes.get(REMOVAL + nodeId);

@@ -37,7 +37,7 @@ final class SimulatedEngine {
         @Nullable
         Integer exitCode;
 
-        /** Hears of its end. */
+        /** Called when the container exits. */
         Runnable waiter = () -> {};
 
         private Container(Task task) {
@@ -137,7 +137,7 @@ final class SimulatedEngine {
         running().forEach(container -> container.exit(code));
     }
 
-    /** Opens the store for the next life of the daemon. */
+    /** Opens the store for the next daemon process. */
     TaskStore openStore() {
         if (!world.mix().files) {
             return memory;

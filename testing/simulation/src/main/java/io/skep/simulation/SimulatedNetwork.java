@@ -123,7 +123,7 @@ final class SimulatedNetwork {
         });
     }
 
-    /** Takes note that links, hosts or programs work again. */
+    /** Resumes connections after links, hosts or processes have recovered. */
     void resumeAll() {
         for (Connection connection : List.copyOf(connections)) {
             if (connection.works(connection.client) && connection.works(connection.server)) {
@@ -187,7 +187,7 @@ final class SimulatedNetwork {
         return hosts.get(address.substring(0, address.lastIndexOf(':')));
     }
 
-    /** Tries whether the machine at an address takes connections for a program, which need not do anything for that. */
+    /** Probes whether an address accepts TCP connections, which it does even for a paused process. */
     CompletableFuture<PeerProbe.Answer> probe(SimulatedProcess from, String address) {
         CompletableFuture<PeerProbe.Answer> answer = new CompletableFuture<>();
         Host target = hostOf(address);
@@ -203,7 +203,7 @@ final class SimulatedNetwork {
         return answer;
     }
 
-    /** Opens a connection; one of both is called, as the program that opens it. */
+    /** Opens a connection; exactly one callback runs, in the connecting process. */
     void connect(
             SimulatedProcess from,
             String address,
@@ -235,7 +235,7 @@ final class SimulatedNetwork {
         });
     }
 
-    /** A program was killed; its host, if it has power, closes its connections. */
+    /** Closes the connections of a killed process; peers are notified only if its host has power. */
     void killed(SimulatedProcess process) {
         for (Connection.End end : List.copyOf(process.connections())) {
             if (process.host().up) {

@@ -73,7 +73,7 @@ final class SimulatedProcess implements InstantSource {
         waited.forEach(task -> time.afterNanos(0, () -> run(task)));
     }
 
-    /** Runs something now as this program, or once it goes on; never if it is dead. */
+    /** Runs a task in this process: now, or when it resumes if it is paused, or never if it is dead. */
     void run(Runnable task) {
         if (!alive) {
             return;

@@ -199,7 +199,7 @@ final class SimulatedRunner implements NodeTasks {
     private List<EncryptionKey> networkKeys = List.of();
 
     /**
-     * Makes it.
+     * Creates a runner.
      *
      * @param isCalm whether all images are good by now
      */
@@ -250,7 +250,7 @@ final class SimulatedRunner implements NodeTasks {
             if (told > TaskState.RUNNING_VALUE) {
                 made.state = task.getStatus().getState();
             } else if (told > TaskState.READY_VALUE) {
-                // It ran here before this program began, and ended with the one before.
+                // It ran under the previous agent process and ended with it.
                 made.state = task.getStatus().getState();
                 made.become(TaskState.FAILED, "container not found");
             } else {
@@ -273,7 +273,7 @@ final class SimulatedRunner implements NodeTasks {
         }
     }
 
-    /** The program ended, and all containers with it. */
+    /** Ends all containers with the agent process. */
     @Override
     public void crash() {
         for (Container each : containers.values()) {

@@ -34,7 +34,7 @@ final class SimulatedServer implements SimulatedNetwork.Acceptor {
     private int openCalls;
 
     /**
-     * Makes it.
+     * Creates a server.
      *
      * @param observer is shown each message that is sent, and to whom
      */

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 final class Verdict {
     private @Nullable Violation first;
 
-    /** Takes note of a broken rule; the exception only ends what is under way. */
+    /** Records a violation; the returned exception only aborts the current event. */
     Violation broken(String invariant, String what) {
         Violation violation = new Violation(invariant, what);
         if (first == null) {
@@ -15,7 +15,7 @@ final class Verdict {
         return violation;
     }
 
-    /** Takes note of an exception that nobody expected. */
+    /** Records an unexpected exception. */
     void unexpected(Throwable failure) {
         if (first == null) {
             first = failure instanceof Violation violation

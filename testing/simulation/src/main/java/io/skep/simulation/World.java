@@ -31,7 +31,7 @@ import org.slf4j.event.Level;
  * healed, and the cluster has {@link #GOAL_NANOS} to converge, without leaks. The {@link Invariants} hold throughout.
  */
 final class World {
-    /** How long the cluster may take to be as it should be, once nothing bad happens any more. */
+    /** The time allowed for convergence after the last fault. */
     static final long GOAL_NANOS = 150_000_000_000L;
 
     private static final long GOAL_CHECK_NANOS = 1_000_000_000L;
@@ -150,7 +150,7 @@ final class World {
         return gossip;
     }
 
-    /** Returns whether nothing bad happens any more. */
+    /** Returns whether fault injection has ended. */
     boolean isCalm() {
         return calm;
     }
@@ -194,7 +194,7 @@ final class World {
                 reachGoal();
             }
         } catch (RuntimeException e) {
-            // From outside every simulated program, such as a daemon that restores its snapshot at its start.
+            // From outside every simulated process, such as a daemon that restores its snapshot at its start.
             verdict.unexpected(e);
         }
         Violation violation = verdict.first();
@@ -330,7 +330,7 @@ final class World {
         return board.nodeId != null && cluster != null && cluster.containsBlacklistedCertificates(board.nodeId);
     }
 
-    /** Ends all that is bad, but for a worker that may be lost for good. */
+    /** Heals all faults; one worker may be lost permanently. */
     private void calmDown() {
         trace.say("heal", "", () -> "all faults healed");
         calm = true;

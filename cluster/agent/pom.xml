@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>agent</artifactId>
-  <description>The side of a worker: session, assignments, status reports, the states of tasks; the Executor port.</description>
+  <description>The node agent: dispatcher session, assignments, status updates, task state machine and the executor interface.</description>
 
   <dependencies>
     <dependency>

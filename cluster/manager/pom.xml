@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>manager</artifactId>
-  <description>What a manager serves to nodes: certificate authority, dispatcher, log broker; leadership.</description>
+  <description>The manager: CA, dispatcher, log broker, command forwarding and the leader's control loop runner.</description>
 
   <dependencies>
     <dependency>
@@ -33,8 +33,8 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-classes-epoll</artifactId>
     </dependency>
-    <!-- TLS by BoringSSL. Java's own, which serves where there is no library of these, costs several times as much with
-         the compiler that Skep runs with: it knows no shortcut for elliptic curves and AES. -->
+    <!-- TLS through BoringSSL. The JDK's TLS, the fallback on platforms without this library, is several times slower
+         with the JIT compiler that Skep uses, which has no intrinsics for elliptic curves and AES. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-classes</artifactId>

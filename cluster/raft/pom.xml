@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>raft</artifactId>
-  <description>The replicated log: a deterministic Raft core and its files.</description>
+  <description>Raft consensus: a deterministic core, the encrypted log and snapshots, and the threads that run them.</description>
 
   <properties>
     <skep.test.tier>4</skep.test.tier>

@@ -26,11 +26,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The worker's side of a node: an {@link AgentCore} on real time and real connections, whose certificate is kept valid,
- * until it is closed.
+ * The agent of a node: runs an {@link AgentCore} with the system clock and real connections, and renews the node
+ * certificate, until it is closed.
  *
- * <p>Two virtual threads: one is the serial executor of the core, on which every 20 s also the description of the node
- * is looked at; one renews the certificate.
+ * <p>Uses two virtual threads. One is the core's serial executor, which also checks the node description for changes
+ * every 20 s. The other renews the certificate.
  */
 public final class Agent implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
@@ -50,10 +50,10 @@ public final class Agent implements AutoCloseable {
     /**
      * Starts the agent.
      *
-     * @param version of Skep, told to managers
-     * @param managers holds at least one manager; kept up to date
-     * @param ownManager is called as long as it answers
-     * @param description says what this node is; the agent adds what it trusts
+     * @param version the Skep version reported to managers
+     * @param managers contains at least one manager; updated by the agent
+     * @param ownManager preferred while it is reachable
+     * @param description supplies the node description; the agent adds the TLS information
      */
     public Agent(
             String version,
@@ -110,7 +110,7 @@ public final class Agent implements AutoCloseable {
                 .build();
     }
 
-    /** Takes over a root that a manager announces, as long as the own certificate leads to it. */
+    /** Adopts a root CA announced by a manager, provided that the node certificate chains to it. */
     private void updateRoot(ByteString pem) {
         NodeCredentials now = credentials.current();
         if (pem.isEmpty() || pem.equals(now.root().pem())) {
@@ -120,7 +120,7 @@ public final class Agent implements AutoCloseable {
             TrustRoot root = TrustRoot.parse(pem);
             credentials.change(current -> current.withRoot(root, clock.instant()));
         } catch (CredentialException | IOException e) {
-            LOG.warn("The cluster has a new root certificate that cannot be used here yet: {}", e.getMessage());
+            LOG.warn("agent: failed to apply the new cluster root CA certificate: {}", e.getMessage());
         }
     }
 
@@ -129,7 +129,7 @@ public final class Agent implements AutoCloseable {
         core.refreshDescription();
     }
 
-    /** Tells that a manager serves again, in case this node waits for one to renew an expired certificate. */
+    /** Signals that a manager is reachable again, in case renewal of an expired certificate is waiting for one. */
     public void managerAnswers() {
         renewal.managerAnswers();
     }
@@ -144,12 +144,12 @@ public final class Agent implements AutoCloseable {
         return managerClock.skew();
     }
 
-    /** Returns, for users, why its certificate keeps this node out of its swarm; empty when it does not. */
+    /** Returns a message for users if the certificate keeps this node out of its swarm; otherwise empty. */
     public String certificateProblem() {
         return renewal.problem();
     }
 
-    /** Ends the session and all threads; tasks are left to their runner. Waits up to 5 s. */
+    /** Closes the session and stops all threads, waiting up to 5 s. Tasks keep running. */
     @Override
     public void close() {
         renewals.interrupt();
@@ -159,15 +159,15 @@ public final class Agent implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("the agent did not end", e.getCause());
+            throw new IllegalStateException("failed to stop the agent", e.getCause());
         } catch (TimeoutException e) {
-            LOG.warn("The agent does not end in time; it is interrupted.");
+            LOG.warn("agent: timed out waiting for shutdown, interrupting");
         } finally {
             serial.shutdownNow();
         }
     }
 
-    /** What the core tells. */
+    /** Applies role, certificate and root CA changes from the session, then forwards each event to the owner. */
     private final class FromCore implements AgentListener {
         @Override
         public void registered() {
@@ -178,7 +178,7 @@ public final class Agent implements AutoCloseable {
         public void message(SessionMessage message) {
             if (message.hasNode()) {
                 NodeRole role = message.getNode().getRole();
-                // Until the role in effect has followed the desired one, a renewal would only bring the old role again.
+                // Until the observed role matches the desired role, a renewal would return the old role.
                 if (role == message.getNode().getSpec().getDesiredRole()) {
                     renewal.expect(role);
                 }

@@ -18,16 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What an agent is but for certificates: it keeps a session with one manager after another, hands what it is assigned
- * to the {@link TaskRunner} and reports what becomes of it. Works with managers of Skep and of Docker alike.
+ * The agent without certificate handling. Keeps a session with one manager at a time, passes assignments to the
+ * {@link TaskRunner} and reports task statuses. Works with both Skep and Docker managers.
  *
- * <p>Everything happens on the serial executor of its {@link AgentPorts}, one step after the other. No step waits; what
- * comes later (an answer, a delay that is over) is a step of its own. Time, chance and the network come through the
- * ports alone, so the same ports in the same state lead to the same steps: a simulation runs thousands of these in one
- * thread under virtual time, and a process may hold as many on real connections. The public methods may be called by
- * any thread; they only give a step to the executor.
+ * <p>Everything runs as non-blocking steps on the serial executor of its {@link AgentPorts}; a response or an expired
+ * timer is a new step. Time, randomness and the network come only from that environment, so the agent is deterministic:
+ * a simulation runs thousands of agents on one thread under virtual time, and a process can run as many on real
+ * connections. The public methods are thread-safe, because they only submit a step.
  *
- * <p>At most one session exists, and at most one step is scheduled to make the next.
+ * <p>There is at most one session and at most one scheduled reconnect.
  */
 public final class AgentCore {
     private static final Logger LOG = LoggerFactory.getLogger(AgentCore.class);
@@ -50,11 +49,11 @@ public final class AgentCore {
     private boolean preferredFailed;
 
     /**
-     * Prepares an agent.
+     * Creates an agent.
      *
-     * @param managers holds at least one manager; kept up to date
-     * @param ownManager is called as long as it answers
-     * @param description says what this node is
+     * @param managers contains at least one manager; updated by the agent
+     * @param ownManager preferred while it is reachable
+     * @param description supplies the node description
      */
     public AgentCore(
             KnownManagers managers,
@@ -73,7 +72,7 @@ public final class AgentCore {
         this.assignments = new Assignments(runner, this::report, statuses);
     }
 
-    /** Takes up the tasks from before and lets the first session be made; later calls do nothing. */
+    /** Resumes stored tasks and opens the first session. Later calls do nothing. */
     public void start() {
         give(() -> {
             if (!started && !stopped) {
@@ -84,7 +83,7 @@ public final class AgentCore {
         });
     }
 
-    /** Ends the session, so that the next one begins at once and tells the manager what changed. */
+    /** Closes the session, so that a new one opens immediately with the current description and credentials. */
     public void renewSession() {
         give(() -> {
             if (session != null) {
@@ -116,9 +115,9 @@ public final class AgentCore {
     }
 
     /**
-     * Ends the session for good; tasks are left to their runner.
+     * Closes the session permanently. Tasks keep running.
      *
-     * @return completed when nothing follows any more
+     * @return completes when the agent has stopped
      */
     public CompletableFuture<Void> stop() {
         CompletableFuture<Void> done = new CompletableFuture<>();
@@ -139,7 +138,7 @@ public final class AgentCore {
         return done;
     }
 
-    /** Gives a step to the executor; returns false when that is closed, and with it the agent. */
+    /** Submits a step; returns false if the executor has shut down. */
     private boolean give(Runnable step) {
         try {
             ports.serial().execute(step);
@@ -166,7 +165,10 @@ public final class AgentCore {
         }
         Peer manager = toPreferred ? own : managers.pick();
         if (manager == null) {
-            ended(null, toPreferred, new Session.End(false, Status.UNAVAILABLE.withDescription("no manager is known")));
+            ended(
+                    null,
+                    toPreferred,
+                    new Session.End(false, Status.UNAVAILABLE.withDescription("no known manager address")));
             return;
         }
         ManagerTransport.Connection connection;
@@ -186,7 +188,7 @@ public final class AgentCore {
         next.inner.open(next.described, sessionId);
     }
 
-    /** A session ended, or could not be made; sees to the next one. */
+    /** Schedules the next session after one closed or failed to open. */
     private void ended(@Nullable Peer manager, boolean toPreferred, Session.End end) {
         if (manager != null) {
             managers.observe(manager, end.status().isOk() ? KnownManagers.WEIGHT_GOOD : KnownManagers.WEIGHT_BAD);
@@ -210,7 +212,7 @@ public final class AgentCore {
         Duration delay = Duration.ZERO;
         if (!end.status().isOk()) {
             LOG.info(
-                    "The session with manager {} ended: {}",
+                    "agent: session ended manager.addr={}: {}",
                     manager == null ? "(none)" : manager.getAddr(),
                     end.status().getDescription());
             listener.disconnected(end.registered(), end.status());
@@ -219,12 +221,12 @@ public final class AgentCore {
         reconnect = ports.serial().schedule(this::connect, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /** Whether the manager said that it does not know the session, so that its id is worth nothing any more. */
+    /** Returns whether the manager no longer knows the session ID. */
     private static boolean isStale(Status status) {
         return status.getCode() == Status.Code.INVALID_ARGUMENT || status.getCode() == Status.Code.NOT_FOUND;
     }
 
-    /** One session and what it tells. */
+    /** The current session, its connection and its event handlers. */
     private final class OneSession implements Session.Listener {
         private final Peer manager;
         private final boolean toPreferred;

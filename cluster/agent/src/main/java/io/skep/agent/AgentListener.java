@@ -4,25 +4,25 @@ import io.grpc.Channel;
 import io.grpc.Status;
 import io.skep.wire.SessionMessage;
 
-/** What an agent tells its owner; called on its serial executor, must return soon. */
+/** Receives agent events. Called on the agent's serial executor, so methods must not block. */
 public interface AgentListener {
     /** A manager accepted this node. */
     void registered();
 
-    /** A manager sent the node, the managers and the keys as they are now. */
+    /** A manager sent the current node object, manager list and keys. */
     void message(SessionMessage message);
 
     /**
-     * A session ended or could not be made; the next one is on its way.
+     * A session closed or failed to open; the agent will reconnect.
      *
      * @param registered whether the manager had accepted the node
      */
     void disconnected(boolean registered, Status status);
 
     /**
-     * A manager calls this node for its containers, as {@code NodeCalls} of the protocol says.
+     * A manager has a container API call for this node.
      *
-     * @param manager where the call is fetched and answered, as long as the session lasts
+     * @param manager the channel on which to accept and answer the call, valid until the session closes
      */
     default void called(String callId, Channel manager) {}
 }

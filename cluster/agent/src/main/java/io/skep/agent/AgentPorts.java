@@ -5,13 +5,13 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
 
 /**
- * All that an agent has of time, chance and the network.
+ * The agent's sources of time, randomness and network access, which a simulation replaces.
  *
- * @param serial runs everything of the agent, one step after the other in the order they were given; its delays are the
- *     agent's time. Several agents may share one. Its owner ends it
- * @param ticker measures the deadlines of calls
- * @param random draws delays
- * @param transport leads to managers
+ * @param serial runs all steps of the agent in submission order, and its timers. Several agents may share one; the
+ *     owner shuts it down
+ * @param ticker measures RPC deadlines
+ * @param random provides backoff jitter
+ * @param transport connects to managers
  */
 public record AgentPorts(
         ScheduledExecutorService serial, Deadline.Ticker ticker, RandomGenerator random, ManagerTransport transport) {}

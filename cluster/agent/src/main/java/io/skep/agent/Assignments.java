@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What this node is told to run, kept across sessions.
+ * Tracks the tasks, secrets and configs assigned to this node, across sessions.
  *
- * <p>A complete message replaces everything: tasks that it does not list are removed. An incremental one changes what
- * it lists. Within a message secrets and configs are applied before tasks, whatever the order of the list. A desired
- * state below the known one is ignored. Used on the serial executor.
+ * <p>A complete message replaces everything: tasks that it does not list are removed. An incremental message changes
+ * only the listed items. Within a message, secrets and configs are applied before tasks, regardless of their order. A
+ * desired state lower than the known one is ignored. Confined to the serial executor.
  */
 final class Assignments {
     private final TaskRunner runner;
@@ -35,7 +35,7 @@ final class Assignments {
         this.statuses = statuses;
     }
 
-    /** A new stream begins: its first message will be complete. */
+    /** Prepares for a new stream, whose first message is complete. */
     void begin() {
         resultsIn = "";
     }
@@ -43,7 +43,7 @@ final class Assignments {
     /**
      * Applies one message.
      *
-     * @return false when it does not continue the messages before, and a new stream must be opened
+     * @return false if it does not follow the previous message, so that a new stream is required
      */
     boolean apply(AssignmentsMessage message) {
         boolean complete = message.getType() == AssignmentsMessage.Type.COMPLETE;

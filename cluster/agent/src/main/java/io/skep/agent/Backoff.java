@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * The delay before a node calls a manager again: random below a bound that grows from 100 ms to 8 s with each failure.
- * Used by one thread.
+ * Exponential reconnect backoff with full jitter: the upper bound grows from 100 ms to 8 s with each failure. Not
+ * thread-safe.
  */
 final class Backoff {
     private static final long FIRST_MILLIS = 100;
@@ -18,7 +18,7 @@ final class Backoff {
         this.random = random;
     }
 
-    /** Begins anew after a success. */
+    /** Resets the delay after a success. */
     void reset() {
         boundMillis = 0;
     }

@@ -19,23 +19,21 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** The calls by which a node gets certificates from one manager, each with a deadline. */
+/** Blocking client for the CA services of one manager. Every RPC has a deadline. */
 final class CertificateCalls {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final long POLL_DELAY_FIRST_MILLIS = 200;
     private static final long POLL_DELAY_MAX_MILLIS = 30_000;
 
     private final Channel channel;
-    private final Stop stop;
     private final RandomGenerator random;
 
-    CertificateCalls(Channel channel, Stop stop, RandomGenerator random) {
+    CertificateCalls(Channel channel, RandomGenerator random) {
         this.channel = channel;
-        this.stop = stop;
         this.random = random;
     }
 
-    /** Returns the root certificate as the manager serves it; nothing vouches for it yet. */
+    /** Returns the manager's root CA certificate, which is not verified yet. */
     ByteString rootCertificate() {
         return CAGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
@@ -43,7 +41,7 @@ final class CertificateCalls {
                 .getCertificate();
     }
 
-    /** Returns the key that unlocks managers, empty when the cluster has none. */
+    /** Returns the manager unlock key, which is empty without autolock. */
     GetUnlockKeyResponse unlockKey() {
         try {
             return CAGrpc.newBlockingStub(channel)
@@ -58,11 +56,11 @@ final class CertificateCalls {
     }
 
     /**
-     * Hands in a request and waits until it is certified.
+     * Submits a CSR and waits until the certificate is issued.
      *
-     * @param token the join token of a new node; empty for a node that proves itself with its certificate
+     * @param token the join token of a new node; empty for a node that authenticates with its certificate
      * @return the certificate and its intermediates
-     * @throws StatusRuntimeException when the manager refuses or is lost
+     * @throws StatusRuntimeException if the manager rejects the request or is unreachable
      */
     ByteString certify(CertificateRequest request, String token, NodeSpec.Availability availability)
             throws InterruptedException {
@@ -92,9 +90,7 @@ final class CertificateCalls {
                     throw e;
                 }
             }
-            if (stop.await(Duration.ofMillis(random.nextLong(delayMillis)))) {
-                throw new InterruptedException("the node stops");
-            }
+            Thread.sleep(Duration.ofMillis(random.nextLong(delayMillis)));
             delayMillis = Math.min(2 * delayMillis, POLL_DELAY_MAX_MILLIS);
         }
     }

@@ -24,14 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the certificate of this node valid and of the right role.
+ * Renews the node certificate before it expires and when the node's role changes.
  *
- * <p>Renews at a random point between a half and four fifths of its life, at once when it has expired or was issued by
- * a clock that was ahead, and half a second after a manager asked for it or gave the node another role. While another
- * role is expected, a certificate of the old one counts as a failure; failures are repeated after a growing delay for
- * ever, or when an expired certificate has kept a manager that answers from taking the node.
+ * <p>Renews at a random point between 50% and 80% of the validity period; immediately if the certificate has expired or
+ * was issued by a clock that was ahead; and half a second after a manager requests rotation or changes the role. While
+ * a new role is expected, a certificate with the old role counts as a failure. Failures are retried forever with
+ * backoff, and early when a reachable manager rejects the node because its certificate has expired.
  *
- * <p>One virtual thread runs {@link #run}; the other methods may be called by any thread.
+ * <p>One virtual thread calls {@link #run}; the other methods are thread-safe.
  */
 final class CertificateRenewal {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateRenewal.class);
@@ -47,7 +47,6 @@ final class CertificateRenewal {
     private final ManagerChannels channels;
     private final InstantSource clock;
     private final RandomGenerator random;
-    private final Stop stop = new Stop();
     private final BlockingQueue<Boolean> wakes = new ArrayBlockingQueue<>(1);
     private final BlockingQueue<Boolean> chances = new ArrayBlockingQueue<>(1);
     private volatile long rejectedNanos = System.nanoTime() - REJECTED_INTERVAL.toNanos();
@@ -68,15 +67,15 @@ final class CertificateRenewal {
         this.random = random;
     }
 
-    /** A manager wants the certificate renewed. */
+    /** Renews because a manager requested rotation. */
     void force() {
         forced = true;
         wakes.offer(true);
     }
 
     /**
-     * A manager says that the certificate has expired, which this node cannot see if its own clock is behind. Counts
-     * once a minute, because the wrong clock may be that manager's, and then a new certificate does not help.
+     * Renews because a manager rejected the certificate as expired, which this node cannot see if its clock is behind.
+     * Limited to once a minute: if the manager's clock is wrong, a new certificate does not help.
      */
     void rejectedAsExpired() {
         long now = System.nanoTime();
@@ -87,14 +86,14 @@ final class CertificateRenewal {
         }
     }
 
-    /** A manager answers: if the certificate has expired meanwhile, the next try need not wait any longer. */
+    /** Ends the retry delay if the certificate has expired, because a manager is reachable again. */
     void managerAnswers() {
         if (clock.instant().isAfter(credentials.current().leaf().getNotAfter().toInstant())) {
             chances.offer(true);
         }
     }
 
-    /** A manager gave the node this role; does nothing when the certificate says so already. */
+    /** Renews unless the certificate already has this role. */
     void expect(NodeRole role) {
         if (role == credentials.current().identity().role()) {
             expectedRole = null;
@@ -104,7 +103,7 @@ final class CertificateRenewal {
         }
     }
 
-    /** Returns the way out for a worker whose certificate has expired and was not renewed; else nothing. */
+    /** Returns the fix for a worker whose certificate has expired and was not renewed; otherwise empty. */
     String problem() {
         NodeCredentials now = credentials.current();
         Instant end = now.leaf().getNotAfter().toInstant();
@@ -112,14 +111,15 @@ final class CertificateRenewal {
             // Only this node's clock says that it has expired, which is reported as clock skew.
             return "";
         }
-        // Managers are among those of Skep only, and must not be told to leave.
+        // A manager's peers are always Skep managers, and it must not be told to leave.
         if (!failing
                 || now.identity().role() != NodeRole.WORKER
                 || !clock.instant().isAfter(end)) {
             return "";
         }
-        return "the certificate of this node expired on " + end + ". Managers of Skep renew it as soon as one answers."
-                + " Those of Docker never do: use \"docker swarm leave\", and \"docker swarm join\" to come back";
+        return "the certificate of this node expired on " + end
+                + ". Skep managers renew it as soon as one is reachable."
+                + " Docker managers do not: run \"docker swarm leave\", then \"docker swarm join\" to rejoin";
     }
 
     /** Renews until the thread is interrupted. */
@@ -141,7 +141,7 @@ final class CertificateRenewal {
                 failing = true;
                 String problem = problem();
                 LOG.warn(
-                        "The certificate of this node could not be renewed: {}{}",
+                        "agent: failed to renew the node certificate: {}{}",
                         e.getMessage(),
                         problem.isEmpty() ? "" : "; " + problem);
                 failures++;
@@ -149,7 +149,7 @@ final class CertificateRenewal {
         }
     }
 
-    /** Waits for the delay, for a manager that answers, or for the clock to be set. */
+    /** Waits until the delay has passed, a manager is reachable or the clock is set. */
     private void awaitRetry(Duration delay) throws InterruptedException {
         Instant start = clock.instant();
         long startNanos = System.nanoTime();
@@ -169,7 +169,7 @@ final class CertificateRenewal {
             wakes.poll(CLOCK_CHECK.toMillis(), TimeUnit.MILLISECONDS);
         }
         if (forced || expectedRole != null) {
-            stop.await(RenewalSchedule.FORCED_DELAY);
+            Thread.sleep(RenewalSchedule.FORCED_DELAY);
         }
     }
 
@@ -185,12 +185,12 @@ final class CertificateRenewal {
     private void renew() throws CredentialException, IOException, InterruptedException {
         Peer manager = managers.pick();
         if (manager == null) {
-            throw new CredentialException("no manager is known");
+            throw new CredentialException("no known manager address");
         }
         CertificateRequest request = CertificateRequest.generate();
         ManagedChannel channel = channels.renewing(manager.getAddr(), credentials.tls());
         try {
-            CertificateCalls calls = new CertificateCalls(channel, stop, random);
+            CertificateCalls calls = new CertificateCalls(channel, random);
             ByteString chain = calls.certify(request, "", NodeSpec.Availability.ACTIVE);
             install(calls, chain, request);
             managers.observe(manager, KnownManagers.WEIGHT_GOOD);
@@ -204,18 +204,17 @@ final class CertificateRenewal {
         NodeRole role = credentials.current().identity().role();
         NodeRole expected = expectedRole;
         if (expected != null && expected != role) {
-            throw new CredentialException(
-                    "the new certificate has the role " + role + ", but " + expected + " is wanted of this node");
+            throw new CredentialException("the new certificate has role " + role + ", expected " + expected);
         }
         expectedRole = null;
         LOG.info(
-                "The certificate of this node was renewed, valid until {}.",
+                "agent: node certificate renewed, valid until {}",
                 credentials.current().leaf().getNotAfter().toInstant());
     }
 
     /**
-     * Takes the new certificate. One that leads to another root comes from a cluster that changed its root while this
-     * node was away: then the root is asked for over the connection that the old one still vouches for.
+     * Installs the new certificate. If it chains to another root, the cluster rotated its CA while this node was
+     * offline; the new root is then fetched over the connection that the old root authenticates.
      */
     private void install(CertificateCalls calls, ByteString chain, CertificateRequest request)
             throws CredentialException, IOException {

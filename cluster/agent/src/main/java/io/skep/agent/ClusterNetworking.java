@@ -9,12 +9,12 @@ import io.skep.wire.WeightedPeer;
 import java.util.List;
 
 /**
- * What managers tell a node so that it can take part in the networks of the cluster.
+ * The configuration that managers send to a node so that it can join the overlay networks.
  *
- * @param attachments the node's own place in each network that its tasks need, and in the ingress network
- * @param dataPort the UDP port of the traffic between containers of different nodes; 0 for the usual one
- * @param keys with which nodes tell each other who is where, and encrypt networks
- * @param managers whom to ask first for the others
+ * @param attachments the node's own attachments to the ingress network and to each network that its tasks use
+ * @param dataPort the VXLAN UDP port, or 0 for the default
+ * @param keys the gossip and IPsec encryption keys
+ * @param managers the initial gossip peers
  */
 public record ClusterNetworking(
         List<NetworkAttachment> attachments, int dataPort, List<EncryptionKey> keys, List<Peer> managers) {
@@ -24,7 +24,7 @@ public record ClusterNetworking(
         managers = List.copyOf(managers);
     }
 
-    /** Reads what a manager sent with the node. */
+    /** Extracts the configuration from a session message. */
     static ClusterNetworking of(SessionMessage message) {
         Node node = message.getNode();
         // Older managers know of the ingress network alone.
@@ -36,7 +36,7 @@ public record ClusterNetworking(
                 message.getManagersList().stream().map(WeightedPeer::getPeer).toList());
     }
 
-    /** Returns the part of a manager's message that says the same. */
+    /** Returns the equivalent partial session message. */
     SessionMessage message() {
         SessionMessage.Builder message = SessionMessage.newBuilder()
                 .setNode(Node.newBuilder().addAllAttachments(attachments).setVXLANUDPPort(dataPort))

@@ -4,44 +4,46 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
 
 /**
- * The port to one task on this node: what a {@link TaskManager} has done to it, one operation after the other.
+ * Controls one task on this node, like SwarmKit's {@code exec.Controller}. The task manager runs one operation at a
+ * time.
  *
- * <p>Methods are called on the serial executor of the agent, begin the work and return. An operation ends on any
- * thread, with a {@link TaskFailure} when it failed; any other exception counts as a fault that another try does not
- * heal. The next operation begins when the last has ended, but for one that was cancelled and takes more than 30 s to
- * end: then the next may begin beside it.
+ * <p>Methods are called on the agent's serial executor; they start the work and return. An operation completes on any
+ * thread, with a {@link TaskFailure} if it failed. Any other exception is an internal error and is not retried. The
+ * next operation starts after the previous one has completed, except that a cancelled operation is abandoned after 30 s
+ * and may then overlap with the next.
  *
- * <p>Each operation may be asked for again, by this agent after a temporary failure or by the next after a restart.
- * What is done already is not done twice, and is no failure.
+ * <p>Operations must be idempotent: they are repeated after a temporary failure and after an agent restart. Work that
+ * is already done is skipped and is not an error.
  */
 public interface Controller {
-    /** Gets all the task needs, up to a container that can be started. The secrets and configs are there. */
+    /** Prepares everything up to a container that can be started. The secrets and configs are available. */
     Operation prepare();
 
     /**
-     * Starts the task; ends when it runs, and is healthy where that can be asked. What fails leaves nothing running.
+     * Starts the task. Completes when it is running and, if it has a health check, healthy. A failure leaves nothing
+     * running.
      */
     Operation start();
 
-    /** Ends when the task has ended by itself: with success, or with {@link TaskFailure#exited}. */
+    /** Completes when the task exits: normally on success, otherwise with {@link TaskFailure#exited}. */
     Operation await();
 
-    /** Asks the task to end, and ends it by force after its grace period. */
+    /** Stops the task gracefully, and kills it after its grace period. */
     Operation shutdown();
 
-    /** Ends the task by force, at once. */
+    /** Kills the task immediately. */
     Operation terminate();
 
-    /** Removes all that the task left. It was stopped before, as far as that was possible. */
+    /** Removes all resources of the task, which has been stopped as far as possible. */
     Operation remove();
 
-    /** The task is assigned with other fields than before, other than its desired state; may come at any time. */
+    /** Called at any time when fields other than the desired state have changed. */
     default void update(Task task) {
-        // Few changes concern a task that is there already.
+        // Few changes affect an existing task.
     }
 
-    /** Adds what is known of the container and its ports to a status that is about to be reported. */
+    /** Adds the container and port status to a status that is about to be reported. */
     default void describe(TaskStatus.Builder status) {
-        // Nothing is known of a task without container.
+        // A task without a container has nothing to add.
     }
 }

@@ -33,11 +33,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a machine becomes a node: with the address of a manager and a token it gets the cluster's root certificate and
- * its own. Writes nothing to disk.
+ * Joins a host to a cluster: uses a manager address and a join token to obtain the root CA certificate and a node
+ * certificate. Writes nothing to disk.
  *
- * <p>Each step is tried up to five times, two seconds apart, as long as another try may help; a token that a manager
- * refuses is not tried again.
+ * <p>Each step is attempted up to five times, two seconds apart, if the error is transient. A rejected token is not
+ * retried.
  */
 public final class Enrolment {
     private static final Logger LOG = LoggerFactory.getLogger(Enrolment.class);
@@ -45,11 +45,11 @@ public final class Enrolment {
     private static final Duration TRY_DELAY = Duration.ofSeconds(2);
 
     /**
-     * What a new node has got.
+     * The credentials of a new node.
      *
-     * @param credentials certificate, key and root; the root is the one the token names
-     * @param unlockKey encrypts the keys of managers on disk; null for a worker and without autolock
-     * @param unlockKeyVersion of the cluster's unlock keys
+     * @param credentials certificate, private key and the root CA that matches the token
+     * @param unlockKey encrypts a manager's keys on disk; null for a worker and without autolock
+     * @param unlockKeyVersion version of the cluster's unlock keys
      */
     public record Enrolled(
             NodeCredentials credentials, @Nullable UnlockKey unlockKey, long unlockKeyVersion) {}
@@ -65,12 +65,11 @@ public final class Enrolment {
     private final ManagerChannels channels;
     private final InstantSource clock;
     private final RandomGenerator random;
-    private final Stop stop = new Stop();
 
     /**
-     * Prepares to enrol.
+     * Creates a client.
      *
-     * @param version of Skep, told to the manager
+     * @param version the Skep version reported to the manager
      */
     public Enrolment(String version, InstantSource clock, RandomGenerator random) {
         this.channels = new ManagerChannels(version, "", clock);
@@ -79,10 +78,10 @@ public final class Enrolment {
     }
 
     /**
-     * Asks one manager for certificates; blocks until it has them or nothing more helps.
+     * Requests certificates from one manager. Blocks until they are issued or all attempts have failed.
      *
      * @param address host:port of the manager
-     * @throws InterruptedException when the thread is interrupted, which ends the attempt
+     * @throws InterruptedException if the thread is interrupted, which aborts the join
      */
     public Enrolled enrol(String address, String tokenText, NodeSpec.Availability availability)
             throws EnrolmentException, InterruptedException {
@@ -93,7 +92,7 @@ public final class Enrolment {
             throw new EnrolmentException("invalid join token", e);
         }
         if (token.fips()) {
-            throw new EnrolmentException("the cluster demands FIPS of its nodes, which this node does not offer", null);
+            throw new EnrolmentException("the cluster requires FIPS mode, which this node does not support", null);
         }
         TrustRoot root = attempt(address, () -> channels.unverified(address), channel -> {
             ByteString pem = calls(channel).rootCertificate();
@@ -126,19 +125,19 @@ public final class Enrolment {
     }
 
     /**
-     * Reads the address of a manager as users write it: host:port, where without a port 2377 is meant.
+     * Parses a manager address given as host:port; the port defaults to 2377.
      *
-     * @throws IllegalArgumentException when the port is none
+     * @throws IllegalArgumentException if the port is invalid
      */
     public static InetSocketAddress address(String text) {
         return ManagerChannels.parse(text);
     }
 
     /**
-     * Returns whether other managers may form a quorum with the one at an address: all of Skep's do, a Docker Engine
-     * does not know the call. One that does not answer is given the benefit of the doubt.
+     * Returns whether the manager at an address can form a quorum with Skep managers. Skep managers can; a Docker
+     * Engine does not implement the RPC. An unreachable manager is assumed to be compatible.
      *
-     * @param identity of a manager
+     * @param identity manager credentials
      */
     public boolean takesManagers(String address, NodeCredentials identity) {
         ManagedChannel channel;
@@ -146,10 +145,10 @@ public final class Enrolment {
             channel = channels.authenticated(
                     address, TlsIdentity.ofNode(TlsMaterial.of(identity), clock), NodeIdentity.MANAGER_NAME);
         } catch (SSLException e) {
-            throw new IllegalStateException("this JDK has no TLS", e);
+            throw new IllegalStateException("failed to initialize TLS", e);
         }
         try {
-            // A manager without address is refused by every manager that understands the question.
+            // Every manager that implements this command rejects it without an address, so it has no effect.
             Command question = Command.newBuilder()
                     .setRequestId(Identifiers.next(random))
                     .setChangeManager(ChangeManager.newBuilder()
@@ -167,7 +166,7 @@ public final class Enrolment {
     }
 
     private CertificateCalls calls(ManagedChannel channel) {
-        return new CertificateCalls(channel, stop, random);
+        return new CertificateCalls(channel, random);
     }
 
     private <T> T attempt(String address, Opener opener, Step<T> step) throws EnrolmentException, InterruptedException {
@@ -182,17 +181,18 @@ public final class Enrolment {
                 }
             } catch (StatusRuntimeException e) {
                 if (Thread.interrupted()) {
-                    throw new InterruptedException("the attempt to join was ended");
+                    throw new InterruptedException("join was interrupted");
                 }
                 failure = EnrolmentException.of(address, e);
             } catch (CredentialException | SSLException e) {
-                throw new EnrolmentException("the manager at " + address + " sent " + e.getMessage(), e);
+                throw new EnrolmentException(
+                        "invalid response from the manager at " + address + ": " + e.getMessage(), e);
             }
             if (attempt == TRIES_MAX || !failure.isTransient()) {
                 throw failure;
             }
-            LOG.info("Manager {} did not answer as it should, trying again: {}", address, failure.getMessage());
-            stop.await(TRY_DELAY);
+            LOG.info("agent: failed to join through manager {}, retrying: {}", address, failure.getMessage());
+            Thread.sleep(TRY_DELAY);
         }
     }
 }

@@ -9,7 +9,9 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A node could not become part of a cluster: the message is for the user, in the words of Docker where it has some. */
+/**
+ * Thrown when a node fails to join a cluster. The message is for the user, and matches Docker's where Docker has one.
+ */
 public final class EnrolmentException extends Exception {
     private final Status.@Nullable Code code;
 
@@ -23,7 +25,7 @@ public final class EnrolmentException extends Exception {
         this.code = code;
     }
 
-    /** A call to a manager failed. */
+    /** Wraps a failed RPC to a manager. */
     static EnrolmentException of(String address, Throwable failure) {
         Status status = Status.fromThrowable(failure);
         String text = status.getDescription() == null ? String.valueOf(status.getCode()) : status.getDescription();
@@ -42,7 +44,7 @@ public final class EnrolmentException extends Exception {
         return new EnrolmentException(status.getCode(), text, failure);
     }
 
-    /** Returns in the words that users of Docker know why there was no connection, or null when that was not it. */
+    /** Returns Docker's text for a failure to connect, or null for other failures. */
     private static @Nullable String noConnection(Throwable cause) {
         return switch (cause) {
             case ConnectTimeoutException _ -> "i/o timeout";
@@ -56,12 +58,12 @@ public final class EnrolmentException extends Exception {
         };
     }
 
-    /** Returns the gRPC code when a manager, or the way to it, was the reason; empty when this node refused. */
+    /** Returns the gRPC code if the manager or the connection failed; empty if this node rejected the join. */
     public Optional<Status.Code> code() {
         return Optional.ofNullable(code);
     }
 
-    /** Returns whether another try may help. */
+    /** Returns whether a retry may succeed. */
     boolean isTransient() {
         return switch (code) {
             case null -> false;

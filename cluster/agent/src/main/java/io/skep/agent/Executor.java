@@ -9,51 +9,49 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The port to what runs containers. Called on the serial executor of the agent; methods must return soon.
+ * Runs tasks as containers, like SwarmKit's {@code exec.Executor}. Called on the agent's serial executor, so methods
+ * must not block.
  *
- * <p>What it runs outlives the agent: after a restart the agent asks for the controllers of its tasks again.
+ * <p>Containers outlive the agent: after a restart, the agent requests the controllers of its tasks again.
  */
 public interface Executor {
-    /** Returns why this node takes no tasks at all, in ASCII, or the empty string when it takes them. */
+    /** Returns the reason, in ASCII, why this node cannot run tasks, or an empty string if it can. */
     String unavailable();
 
-    /** Returns the drivers of logs, networks and volumes that tasks may ask for. */
+    /** Returns the log, network and volume drivers available to tasks. */
     List<PluginDescription> drivers();
 
     /**
-     * Takes note of how this node is reached, and reaches managers; called again when its addresses change. Until the
-     * first call the node stays out of the networks of its cluster.
+     * Sets this node's addresses and its access to managers; called again when the addresses change. The node joins no
+     * cluster network before the first call.
      *
-     * @param places for containers that are no tasks and want to be in networks of the swarm
-     * @param managers for all else that they are asked
+     * @param places attaches standalone containers to swarm networks
+     * @param managers connects to managers for all other requests
      */
     void enter(NodeAddresses addresses, NetworkPlaces places, ManagerDoor managers);
 
-    /** Takes note of the secrets and configs that the tasks of this node may use from now on; replaces those before. */
+    /** Replaces the secrets and configs available to the tasks of this node. */
     void provide(List<Secret> secrets, List<Config> configs);
 
-    /**
-     * Takes note of the networks of the cluster as they concern this node; replaces what was said before. After a
-     * restart the newest from before comes first, before any task.
-     */
+    /** Replaces the cluster network configuration. After a restart, the stored one is set before any task. */
     void networking(ClusterNetworking networking);
 
     /**
-     * Makes what runs one task. Begins nothing yet; the task may be new, or run already, or have left things behind.
+     * Creates the controller of a task without starting anything. The task may be new, running or partly removed.
      *
-     * @throws TaskFailure when this node cannot run such a task
+     * @throws TaskFailure if this node cannot run such a task
      */
     Controller controller(Task task) throws TaskFailure;
 
     /**
-     * Reads the log of a task; one that has none, or none that can be read, has no lines. With {@code follow} the log
-     * of a task that has not started is waited for, and told from its first line.
+     * Reads a task's log; a missing or unreadable log is empty. With {@code follow}, waits for a task that has not
+     * started and reads from its first line.
      *
-     * @param sink is told the end, also when that is wished
-     * @return ends the reading; may be called at any time
+     * @param sink is always notified of the end, also after cancellation
+     * @return cancels the read; may be called at any time
      */
     Runnable logs(Task task, LogSubscriptionOptions options, LogSink sink);
 
-    /** Removes all that tasks left behind: the node is part of its swarm no longer. Waits until that is done. */
+    /** Removes all task resources after the node has left its swarm. Blocks until done. */
     void removeAll() throws IOException, InterruptedException;
 }

@@ -23,27 +23,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The tasks of a node in one file, to which each change is appended.
+ * Persists the tasks of a node in one append-only file.
  *
- * <p>The file begins with {@code SKEPTSK1}. Each record is its length and the CRC-32C of what follows (four bytes each,
- * big endian), a byte that says what it is, and a message: 1, a {@link Task} with its status; 2, a
- * {@link TaskStatusUpdate}; 3, a {@link Task} that has only its id and is forgotten. When the file has grown to twice
- * what the kept tasks need and a megabyte more, it is written anew.
+ * <p>The file starts with {@code SKEPTSK1}. Each record consists of its length and the CRC-32C of the rest (four bytes
+ * each, big endian), a type byte and a message: 1, a {@link Task} with its status; 2, a {@link TaskStatusUpdate}; 3, a
+ * removed {@link Task} with only its ID. The file is compacted when it exceeds twice the size of the live tasks plus
+ * one megabyte.
  *
- * <p>A record is in the hands of the kernel before the method returns, so the end of the process loses nothing. It is
- * not forced to the disk: a power cut ends the tasks too, and what it takes from the end of the file does no harm. A
- * task whose newest status is lost is looked at again by its controller; one that is lost altogether is taken up with
- * the status that the managers know; one whose removal is lost is not in their list. So a board's flash is spared a
- * write per status. Only a file that replaces another is forced before it does.
+ * <p>A record reaches the page cache before the method returns, so a process crash loses nothing. Records are not
+ * fsynced, which saves one flash write per status. That is safe because a power loss also stops the tasks: a task that
+ * lost its latest status is inspected again by its controller, a task that was lost entirely resumes with the status
+ * known to the managers, and a task whose removal was lost is missing from their assignments. Only a compacted file is
+ * fsynced, before it replaces the old one.
  *
- * <p>A record that is torn or damaged ends the file; what follows is cut off. A record that cannot be written, because
- * the disk is full for example, is lost with the process unless a later one can: then the file is written anew first.
+ * <p>The file is truncated at the first torn or corrupt record. After a failed write, for example on a full disk, the
+ * next change rewrites the whole file; until that succeeds, the change exists only in memory.
  *
- * <p>What managers say of the cluster's networks changes rarely and is a file of its own, {@code networking}: the part
- * of their {@link SessionMessage} that says so.
+ * <p>The cluster network configuration changes rarely and is stored in a separate file, {@code networking}, as a
+ * partial {@link SessionMessage}.
  *
- * <p>Task specs hold credentials of registries and environments, and networks have keys, so only the owner may read the
- * files. Used by one thread.
+ * <p>Task specs contain registry credentials and environment variables, and networks have keys, so the files are
+ * readable only by their owner. Not thread-safe.
  */
 public final class FileTaskStore implements TaskStore, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(FileTaskStore.class);
@@ -68,9 +68,9 @@ public final class FileTaskStore implements TaskStore, Closeable {
     private boolean failing;
 
     /**
-     * Opens the store, and makes it where there is none.
+     * Opens the store, creating it if necessary.
      *
-     * @throws IOException when the file cannot be read or made
+     * @throws IOException if the file cannot be read or created
      */
     public FileTaskStore(Path folder) throws IOException {
         PrivateFiles.createFolder(folder);
@@ -128,7 +128,10 @@ public final class FileTaskStore implements TaskStore, Closeable {
         try {
             PrivateFiles.write(networkingFile, next.message().toByteArray(), PrivateFiles.Readers.OWNER);
         } catch (IOException e) {
-            LOG.error("What managers say of networks cannot be kept in {}: {}", networkingFile, e.getMessage());
+            LOG.error(
+                    "agent: failed to save the cluster network configuration to {}: {}",
+                    networkingFile,
+                    e.getMessage());
         }
     }
 
@@ -139,7 +142,9 @@ public final class FileTaskStore implements TaskStore, Closeable {
         try {
             return ClusterNetworking.of(SessionMessage.parseFrom(Files.readAllBytes(networkingFile)));
         } catch (InvalidProtocolBufferException e) {
-            LOG.error("{} is damaged; managers will say again what it held.", networkingFile);
+            LOG.error(
+                    "agent: ignoring corrupt file {}; a manager will resend the cluster network configuration",
+                    networkingFile);
             return null;
         }
     }
@@ -182,7 +187,7 @@ public final class FileTaskStore implements TaskStore, Closeable {
     private void append(byte kind, byte[] message) {
         try {
             if (channel == null || sizeBytes > 2 * keptBytes + SLACK_BYTES) {
-                // What is to be appended is among the tasks already.
+                // The change is already in the cache, so the rewrite includes it.
                 writeAnew();
                 return;
             }
@@ -194,19 +199,20 @@ public final class FileTaskStore implements TaskStore, Closeable {
             sizeBytes = at;
         } catch (IOException e) {
             if (!failing) {
-                LOG.error("The tasks of this node cannot be kept in {} for now: {}", file, e.getMessage());
+                LOG.error(
+                        "agent: failed to write task store {}, retrying on the next change: {}", file, e.getMessage());
             }
             failing = true;
             abandon();
         }
     }
 
-    /** The file may end with half a record: the next change writes it anew. */
+    /** Closes the file, which may end with a partial record. The next change rewrites it. */
     private void abandon() {
         try {
             close();
         } catch (IOException e) {
-            LOG.debug("closing {}: {}", file, e.getMessage());
+            LOG.debug("agent: failed to close {}: {}", file, e.getMessage());
             channel = null;
         }
     }
@@ -241,7 +247,7 @@ public final class FileTaskStore implements TaskStore, Closeable {
         byte[] content = Files.readAllBytes(file);
         ByteBuffer buffer = ByteBuffer.wrap(content);
         if (content.length < MAGIC_BYTES || buffer.getLong() != MAGIC) {
-            LOG.error("{} does not hold tasks; they are taken as the managers know them.", file);
+            LOG.error("agent: {} is not a task store; using the task state from the managers", file);
             return;
         }
         int good = buffer.position();
@@ -250,13 +256,17 @@ public final class FileTaskStore implements TaskStore, Closeable {
         }
         channel = FileChannel.open(file, StandardOpenOption.WRITE);
         if (good < content.length) {
-            LOG.warn("{} is whole up to byte {}; the {} bytes behind are dropped.", file, good, content.length - good);
+            LOG.warn(
+                    "agent: task store {} is torn or corrupt at offset {}; discarding the last {} bytes",
+                    file,
+                    good,
+                    content.length - good);
             channel.truncate(good);
         }
         sizeBytes = good;
     }
 
-    /** Takes the next record; returns false when there is none that is whole. */
+    /** Reads the next record; returns false if there is no intact one. */
     private boolean take(ByteBuffer buffer) {
         if (buffer.remaining() < HEAD_BYTES) {
             return false;

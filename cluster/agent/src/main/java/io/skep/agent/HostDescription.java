@@ -16,13 +16,13 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * What this machine tells managers of itself: name, platform in the spelling of {@code uname}, capacity, version,
- * labels and the drivers it has.
+ * Builds the node description for managers: hostname, platform as named by {@code uname}, resources, version, labels
+ * and drivers.
  *
- * @param engineVersion shown as the version of the engine
- * @param labels of the engine: the user's and Skep's own
- * @param genericResources that the user declared
- * @param drivers of logs, networks and volumes that tasks may ask for
+ * @param engineVersion reported as the engine version
+ * @param labels engine labels, both the user's and Skep's own
+ * @param genericResources generic resources declared by the user
+ * @param drivers log, network and volume drivers available to tasks
  */
 public record HostDescription(
         String engineVersion,
@@ -41,7 +41,7 @@ public record HostDescription(
         drivers = List.copyOf(drivers);
     }
 
-    /** Looks at the machine as it is now. */
+    /** Describes the host in its current state. */
     @Override
     public NodeDescription get() {
         return NodeDescription.newBuilder()
@@ -58,7 +58,7 @@ public record HostDescription(
                 .build();
     }
 
-    /** What images must be made for to run on this machine, in the spelling of {@code uname}. */
+    /** Returns the platform of this host, as named by {@code uname}. */
     public static Platform platform() {
         return Platform.newBuilder()
                 .setArchitecture(architecture())

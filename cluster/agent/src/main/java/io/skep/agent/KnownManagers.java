@@ -12,18 +12,18 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The managers that a node may call, each with a weight that follows how calls to it went.
+ * The managers that a node can connect to, weighted by the outcome of recent calls.
  *
- * <p>The weight is a moving average of observations; a manager is picked at random in proportion to its weight, so a
- * healthy cluster spreads its workers and a dead manager is tried rarely. When none does well they take turns, so that
- * the only one that is left is found soon. A peer is the pair of node id and address: a manager that moved is another
- * peer. Safe for use by many threads.
+ * <p>A weight is a moving average of observations. Managers are picked at random in proportion to their weight, so
+ * workers spread over a healthy cluster and rarely try a dead manager. If no weight is positive, they are tried
+ * round-robin, which finds a sole survivor quickly. A peer is a node ID plus an address, so a manager with a new
+ * address is a new peer. Thread-safe.
  */
 public final class KnownManagers {
-    /** What a manager named by a manager, or one that answered, is worth. */
+    /** The weight of a manager that responded or is listed by another. */
     public static final long WEIGHT_GOOD = 10;
 
-    /** What a failed call or a closed session is worth. */
+    /** The weight of a failed RPC or a closed session. */
     public static final long WEIGHT_BAD = -10;
 
     private static final double SMOOTHING = 0.5;
@@ -39,7 +39,7 @@ public final class KnownManagers {
         this.random = random;
     }
 
-    /** Notes how a manager did; one without address is left out. */
+    /** Records an observation. Ignores a manager without an address. */
     public synchronized void observe(Peer peer, long weight) {
         if (peer.getAddr().isEmpty()) {
             return;
@@ -52,7 +52,7 @@ public final class KnownManagers {
         weights.put(peer, weights.containsKey(peer) ? before + SMOOTHING * (clipped - before) : clipped);
     }
 
-    /** Takes over the list of a session message. An empty one changes nothing: it would leave the node with nobody. */
+    /** Replaces the managers with those of a session message. Ignores an empty list, which would strand the node. */
     public synchronized void replace(Collection<WeightedPeer> listed) {
         List<Peer> named = new ArrayList<>();
         for (WeightedPeer each : listed) {
@@ -67,9 +67,7 @@ public final class KnownManagers {
         }
     }
 
-    /**
-     * Takes in managers that somebody has heard of: those who are new are tried as rarely as those who do not answer.
-     */
+    /** Adds managers from a secondary source. New ones are tried as rarely as unreachable ones. */
     public synchronized void hearOf(Collection<Peer> peers) {
         for (Peer peer : peers) {
             if (!peer.getAddr().isEmpty()) {
@@ -111,7 +109,7 @@ public final class KnownManagers {
         return last;
     }
 
-    /** Returns all known managers, the longest known first. */
+    /** Returns all known managers, oldest first. */
     public synchronized List<Peer> all() {
         return List.copyOf(weights.keySet());
     }

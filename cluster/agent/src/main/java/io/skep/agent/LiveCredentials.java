@@ -14,13 +14,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The credentials of this node while it runs: on disk, in all its TLS endpoints and in memory the same.
+ * The current credentials of a running node, kept consistent on disk, in memory and in all its TLS endpoints.
  *
- * <p>A change is saved before anybody sees it; changes exclude each other. Watchers hear of each change in order, on
- * the thread that made it. Safe for use by many threads.
+ * <p>Changes are serialized, and saved before they become visible. Watchers are notified in order, on the thread that
+ * made the change. Thread-safe.
  */
 public final class LiveCredentials {
-    /** Makes the next credentials from the current ones. */
+    /** Derives new credentials from the current ones. */
     @FunctionalInterface
     public interface Change {
         NodeCredentials apply(NodeCredentials current) throws CredentialException;
@@ -33,9 +33,9 @@ public final class LiveCredentials {
     private @Nullable UnlockKey unlockKey;
 
     /**
-     * Takes credentials that are on disk already.
+     * Wraps credentials that are already on disk.
      *
-     * @param unlockKey what the files are encrypted with, or null
+     * @param unlockKey the key that encrypts the files, or null
      */
     public LiveCredentials(
             NodeCredentialStore store, NodeCredentials initial, @Nullable UnlockKey unlockKey, InstantSource clock) {
@@ -49,12 +49,12 @@ public final class LiveCredentials {
         return current;
     }
 
-    /** What this node shows and trusts in TLS; follows every change. */
+    /** Returns the TLS identity of this node, which follows every change. */
     public TlsIdentity tls() {
         return tls;
     }
 
-    /** Returns what the files are encrypted with, or null. */
+    /** Returns the key that encrypts the files, or null. */
     public synchronized @Nullable UnlockKey unlockKey() {
         return unlockKey;
     }

@@ -13,10 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lines of one log subscription on their way to the manager that asked for them.
+ * Publishes the log messages of one subscription to the manager.
  *
- * <p>No line is kept here but those that the connection takes: a reader waits until it takes more. Safe for use by many
- * threads.
+ * <p>Buffers nothing beyond the gRPC stream: a log reader waits until the stream is ready. Thread-safe.
  */
 final class LogPublication implements LogSink, ClientResponseObserver<PublishLogsMessage, PublishLogsResponse> {
     private static final Logger LOG = LoggerFactory.getLogger(LogPublication.class);
@@ -101,7 +100,7 @@ final class LogPublication implements LogSink, ClientResponseObserver<PublishLog
 
     @Override
     public void onError(Throwable t) {
-        LOG.debug("Log subscription {} ended: {}", subscriptionId, t.getMessage());
+        LOG.debug("agent: log subscription {} ended: {}", subscriptionId, t.getMessage());
         stop();
     }
 

@@ -11,9 +11,9 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The logs of all tasks of this node that somebody wants to read, as one stream. With {@code follow} it takes in the
- * tasks that come later, from their first line, and ends only when it is told to. Runs on the serial executor; bounded
- * by the tasks of the node.
+ * Merges the logs of the local tasks that match a subscription into one stream. With {@code follow}, it also includes
+ * tasks assigned later, from their first line, and runs until it is closed. Confined to the serial executor; bounded by
+ * the number of tasks on the node.
  */
 final class LogReading {
     private final TaskManager manager;
@@ -21,7 +21,7 @@ final class LogReading {
     private final LogSubscriptionOptions options;
     private final LogSink sink;
 
-    /** What ends the reading of each task that was begun; a task is read once. */
+    /** The cancel action of each task whose log is being read. A task is read once. */
     private final Map<String, Runnable> begun = new LinkedHashMap<>();
 
     private int unfinished;
@@ -34,7 +34,7 @@ final class LogReading {
         this.sink = sink;
     }
 
-    /** Begins with the tasks there are. */
+    /** Starts reading the logs of the current tasks. */
     void start(List<Task> tasks) {
         unfinished++;
         tasks.forEach(task -> consider(task, options));
@@ -84,7 +84,7 @@ final class LogReading {
         }
     }
 
-    /** Ends it, if that has not come by itself. */
+    /** Closes the subscription if it is still open. */
     void end() {
         if (over) {
             return;

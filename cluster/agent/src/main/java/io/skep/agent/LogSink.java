@@ -3,11 +3,11 @@ package io.skep.agent;
 import io.skep.wire.LogMessage;
 import java.util.concurrent.CompletionStage;
 
-/** Takes lines of logs, on any threads. */
+/** Receives task log messages, from any thread. */
 public interface LogSink {
-    /** Takes one line. Completes when the next may come, with false when nobody wants one any more. */
+    /** Accepts one line. Completes when the next may be sent, or with false if the subscriber is gone. */
     CompletionStage<Boolean> line(LogMessage message);
 
-    /** Nothing follows; called once, whoever ended it. */
+    /** Called exactly once, after the last line, whichever side ended the stream. */
     void ended();
 }

@@ -13,26 +13,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One task of a node on its way through its states.
+ * The state machine of one task on this node.
  *
  * <pre>
  * ASSIGNED → ACCEPTED → PREPARING ─prepare→ READY → STARTING ─start→ RUNNING ─await→ COMPLETE
  *                           │                           │               │
  *                           └ REJECTED                  └─── FAILED ────┘
- * any of them, once the desired state is SHUTDOWN or more: ─shutdown (terminate)→ SHUTDOWN
+ * any of them, once the desired state is SHUTDOWN or higher: ─shutdown (terminate)→ SHUTDOWN
  * STARTING or RUNNING, when the host shuts down: → SHUTDOWN
  * </pre>
  *
- * <p>ASSIGNED, ACCEPTED and READY are left only when the desired state is beyond them; PREPARING, STARTING and RUNNING
- * end with their operation. The state never goes back, and nothing follows on a state after RUNNING but the removal.
+ * <p>A task leaves ASSIGNED, ACCEPTED and READY only when its desired state is higher, and leaves PREPARING, STARTING
+ * and RUNNING when their operation completes. The state never decreases, and a terminal state is followed only by
+ * removal.
  *
- * <p>There is at most one operation, and while one is under way or a delay has to pass nothing else begins. A wish to
- * stop cancels an operation that does not stop; one that does not end then is overtaken after 30 s. A task that does
- * not end 30 s after its grace period is terminated.
+ * <p>At most one operation runs at a time, and none starts during a retry delay. A request to stop cancels any
+ * operation that is not itself stopping the task; a cancelled operation that does not complete is abandoned after 30 s.
+ * A task that still runs 30 s after its grace period is killed.
  *
- * <p>Temporary failures are tried again each second, as Docker does. The removal is tried again after a growing delay,
- * whatever the failure. A secret or config that is not here is waited for: 30 s from the assignment by a manager, who
- * sends it before the task; without limit by a task that was resumed and that no manager has assigned yet.
+ * <p>Temporary failures are retried every second, as in Docker. Removal is retried with backoff after any failure. A
+ * task waits for a missing secret or config: for 30 s if a manager assigned it, because managers send dependencies
+ * first, and indefinitely if it was resumed from disk and has not been assigned again yet.
  */
 final class ManagedTask {
     private static final Logger LOG = LoggerFactory.getLogger(ManagedTask.class);
@@ -54,7 +55,7 @@ final class ManagedTask {
         REMOVE
     }
 
-    /** The operation that has begun. */
+    /** The operation in progress. */
     private static final class Underway {
         private final Step step;
         private final Operation operation;
@@ -73,19 +74,19 @@ final class ManagedTask {
     private @Nullable Controller controller;
     private @Nullable Underway underway;
 
-    /** Nothing begins before it has passed; or, with an operation under way, how long that may take. */
+    /** The retry delay before the next operation, or the timeout of the active one. */
     private @Nullable Future<?> delay;
 
-    /** When a task that is asked to end will be terminated. */
+    /** The timer that kills a task which does not stop. */
     private @Nullable Future<?> escalation;
 
     private boolean assignmentUnsaved;
     private boolean statusUnsaved;
 
-    /** Whether the task has left anything on this node. */
+    /** Whether the task may have resources on this node. */
     private boolean touched;
 
-    /** It is assigned no longer. */
+    /** Whether the task is no longer assigned. */
     private boolean leaving;
 
     private boolean waitsForDependency;
@@ -99,12 +100,12 @@ final class ManagedTask {
         this.touched = isAtLeast(TaskState.PREPARING);
     }
 
-    /** A task as it was kept. */
+    /** Creates a task from the local store. */
     static ManagedTask resumed(TaskManager manager, Task kept) {
         return new ManagedTask(manager, kept);
     }
 
-    /** A task of which nothing is known here. */
+    /** Creates a task that is new to this node. */
     static ManagedTask assigned(TaskManager manager, Task task) {
         ManagedTask made = new ManagedTask(manager, task);
         made.assignmentUnsaved = true;
@@ -122,7 +123,7 @@ final class ManagedTask {
     /** A manager assigns the task, for the first time or again. */
     void assign(Task next, StatusReporter to) {
         reporter = to;
-        // What began to leave stays as one that was stopped: it wished for REMOVE.
+        // A task whose removal has started stays stopped, because its desired state is REMOVE.
         leaving = false;
         TaskState desired = later(task.getDesiredState(), next.getDesiredState());
         Task merged = next.getDesiredState() == desired
@@ -161,7 +162,7 @@ final class ManagedTask {
         }
     }
 
-    /** The wish may be another: what stands against it is given up. */
+    /** Reacts to a changed desired state by cancelling a conflicting operation or delay. */
     private void reconsider() {
         if (isToStop() && !isOver()) {
             if (underway == null) {
@@ -175,7 +176,7 @@ final class ManagedTask {
         advance();
     }
 
-    /** Goes on as far as possible. */
+    /** Advances the task as far as possible. */
     void advance() {
         if (underway == null && delay == null) {
             decide();
@@ -212,7 +213,7 @@ final class ManagedTask {
             case STARTING -> beginWithDependencies(Step.START);
             case RUNNING -> begin(Step.AWAIT);
             default -> {
-                // It rests until more is desired.
+                // Waits for a higher desired state.
             }
         }
     }
@@ -228,7 +229,7 @@ final class ManagedTask {
         escalation = null;
         byForce = true;
         if (underway != null && underway.step == Step.SHUTDOWN) {
-            LOG.warn("Task {} does not end; it is ended by force.", id());
+            LOG.warn("agent: task did not stop within its grace period, killing it task.id={}", id());
             cancel(underway);
         }
     }
@@ -281,7 +282,7 @@ final class ManagedTask {
         } catch (TaskFailure e) {
             operation = Operation.failed(e);
         } catch (RuntimeException e) {
-            LOG.error("A fault of this node: task {} could not {}.", id(), step, e);
+            LOG.error("agent: internal error in task operation task.id={} operation={}", id(), step, e);
             operation = Operation.failed(e);
         }
         Underway begun = new Underway(step, operation);
@@ -313,7 +314,10 @@ final class ManagedTask {
         delay = manager.schedule(
                 () -> {
                     delay = null;
-                    LOG.warn("Task {} does not end its step {}; it is overtaken.", id(), operation.step);
+                    LOG.warn(
+                            "agent: abandoning a cancelled operation that did not finish task.id={} operation={}",
+                            id(),
+                            operation.step);
                     underway = null;
                     advance();
                 },
@@ -332,7 +336,7 @@ final class ManagedTask {
         if (reason == null) {
             succeeded(operation.step);
         } else if (operation.step == Step.REMOVE) {
-            LOG.warn("What task {} left is not removed yet: {}", id(), reason.getMessage());
+            LOG.warn("agent: failed to remove task, retrying task.id={}: {}", id(), reason.getMessage());
             pause(removalRetry);
             Duration next = removalRetry.multipliedBy(2);
             removalRetry = next.compareTo(REMOVAL_RETRY_MAX) > 0 ? REMOVAL_RETRY_MAX : next;
@@ -344,13 +348,20 @@ final class ManagedTask {
                 explain(String.valueOf(reason.getMessage()));
                 pause(RETRY);
             } else if (reason instanceof TaskFailure task && task.isTemporary()) {
-                LOG.info("Task {} will try again: {}", id(), reason.getMessage());
+                LOG.info("agent: temporary task failure, retrying task.id={}: {}", id(), reason.getMessage());
                 pause(RETRY);
             } else if (operation.step == Step.SHUTDOWN) {
-                LOG.warn("Task {} cannot be ended gently: {}", id(), reason.getMessage());
+                LOG.warn("agent: failed to stop task gracefully, killing it task.id={}: {}", id(), reason.getMessage());
                 byForce = true;
+            } else if (reason.getMessage() == null) {
+                LOG.error(
+                        "agent: internal error in task operation task.id={} operation={}",
+                        id(),
+                        operation.step,
+                        reason);
+                fail("internal error; see the daemon log on the node");
             } else {
-                fail(reason.getMessage() == null ? reason.toString() : reason.getMessage());
+                fail(reason.getMessage());
             }
         }
         advance();
@@ -382,10 +393,10 @@ final class ManagedTask {
         change(status.toBuilder().setMessage(message).clearErr(), next);
     }
 
-    /** Tells why the task stays in its state, once for each reason. */
+    /** Reports why the task is blocked, once per reason. */
     private void explain(String reason) {
         if (!reason.equals(status.getErr())) {
-            LOG.warn("Task {} {}", id(), reason);
+            LOG.warn("agent: task is blocked task.id={}: {}", id(), reason);
             status = status.toBuilder().setErr(reason).build();
             statusUnsaved = true;
         }
@@ -399,7 +410,8 @@ final class ManagedTask {
 
     private void change(TaskStatus.Builder next, TaskState state) {
         if (!isBeyond(state, status.getState())) {
-            throw new IllegalStateException("task " + id() + " cannot go from " + status.getState() + " to " + state);
+            throw new IllegalStateException(
+                    "invalid state transition of task " + id() + " from " + status.getState() + " to " + state);
         }
         Instant now = manager.clock().instant();
         next.setState(state)
@@ -414,7 +426,7 @@ final class ManagedTask {
         statusUnsaved = true;
     }
 
-    /** Keeps what changed, and reports it then. */
+    /** Saves the changes, then reports them. */
     private void save() {
         if (assignmentUnsaved) {
             manager.store().put(task.toBuilder().setStatus(status).build());

@@ -25,15 +25,14 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Opens connections to managers. What is verified of a manager depends on how far the node has come; the address that
- * is dialled is never checked, a manager is known by its certificate.
+ * Opens gRPC channels to managers. The level of verification depends on the stage of joining. A manager is identified
+ * by its certificate, never by the dialled address.
  *
- * <p>TLS is done in the socket channel, below gRPC, which is therefore told that the connection is plain. gRPC's own
- * TLS ends every connection whose server selects no application protocol, and a Docker Engine 20.10 selects none from
- * the moment it has renewed its own certificate. No byte leaves the channel outside of TLS: the handler is there before
- * the channel connects.
+ * <p>TLS runs in the socket channel, below gRPC, which is configured for plaintext. gRPC's own TLS closes the
+ * connection if the server selects no ALPN protocol, and Docker Engine 20.10 selects none once it has renewed its
+ * certificate. Nothing is sent unencrypted: the TLS handler is installed before the channel connects.
  *
- * <p>Answers come on the network thread: whoever makes a call that does not block hands them on at once.
+ * <p>Responses arrive on the network thread, so asynchronous callers must hand them off immediately.
  */
 public final class ManagerChannels {
     /** Tells a manager that the node is one of Skep, and which version. */
@@ -51,10 +50,10 @@ public final class ManagerChannels {
     private final PeerClock managerClock;
 
     /**
-     * Opens channels for a node.
+     * Creates a channel factory.
      *
-     * @param version of Skep that managers are told this node has
-     * @param withoutExecutor why the node takes no tasks, or empty
+     * @param version the Skep version reported to managers
+     * @param withoutExecutor the reason why the node cannot run tasks, or empty
      */
     public ManagerChannels(String version, String withoutExecutor, InstantSource clock) {
         this.clock = clock;
@@ -70,18 +69,18 @@ public final class ManagerChannels {
         return managerClock;
     }
 
-    /** Leads to managers of the own cluster, and proves there who this node is. */
+    /** Returns a transport to the managers of this node's cluster, with mutual TLS. */
     public ManagerTransport transport(TlsIdentity identity) {
         return address -> {
             try {
                 return ManagerTransport.Connection.of(authenticated(address, identity, NodeIdentity.MANAGER_NAME));
             } catch (IllegalArgumentException e) {
-                throw new IOException(address + " is no address of a manager", e);
+                throw new IOException("invalid manager address \"" + address + "\": expected HOST:PORT", e);
             }
         };
     }
 
-    /** Trusts whoever answers: only for a root certificate that is checked against a token afterwards. */
+    /** Trusts any server. Only for downloading a root certificate that is then verified against a join token. */
     ManagedChannel unverified(String address) throws SSLException {
         return open(
                 address,
@@ -89,7 +88,7 @@ public final class ManagerChannels {
                 tls().trustManager(TlsIdentity.unverifiedServerTrust()).build());
     }
 
-    /** Trusts a manager of the root, and shows no certificate. */
+    /** Verifies the manager against the root, and presents no client certificate. */
     ManagedChannel anonymous(String address, TrustRoot root) throws SSLException {
         TlsIdentity identity = TlsIdentity.ofNode(TlsMaterial.anonymous(root), clock);
         return open(
@@ -100,17 +99,17 @@ public final class ManagerChannels {
     }
 
     /**
-     * Trusts a manager of the own cluster, and proves who this node is.
+     * Verifies a manager of this node's cluster, and presents the node certificate.
      *
-     * @param name DNS name that the manager's certificate must hold
+     * @param name the DNS name that the manager's certificate must contain
      */
     ManagedChannel authenticated(String address, TlsIdentity identity, String name) throws SSLException {
         return open(address, identity, name, identity.serverTrust(name));
     }
 
     /**
-     * As {@link #authenticated} to any manager, even one whose certificate has expired: it may be the only one, and
-     * what it answers to a request for a certificate is verified by itself.
+     * Like {@link #authenticated}, but accepts an expired manager certificate: that manager may be the only one, and
+     * the issued certificate is verified separately.
      */
     ManagedChannel renewing(String address, TlsIdentity identity) throws SSLException {
         return open(
@@ -161,7 +160,7 @@ public final class ManagerChannels {
         return channel;
     }
 
-    /** Reads host:port; without port 2377 is meant. A host name is looked up now. */
+    /** Parses host:port, with 2377 as the default port, and resolves the host name. */
     static InetSocketAddress parse(String address) {
         int colon = address.lastIndexOf(':');
         boolean hasPort = colon >= 0

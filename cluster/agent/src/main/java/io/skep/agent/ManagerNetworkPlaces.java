@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Asks one manager after the other for places in networks, with the credentials of this node. */
+/** Requests network attachments over gRPC with the credentials of this node, trying one manager after another. */
 public final class ManagerNetworkPlaces implements NetworkPlaces {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -56,7 +56,7 @@ public final class ManagerNetworkPlaces implements NetworkPlaces {
     }
 
     private <T> T call(Call<T> call) throws TaskFailure {
-        String failure = "no manager is known";
+        String failure = "no known manager address";
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             Peer manager = managers.pick();
             if (manager == null) {
@@ -79,7 +79,7 @@ public final class ManagerNetworkPlaces implements NetworkPlaces {
                         // Another one may answer.
                     }
                     case RESOURCE_EXHAUSTED -> {
-                        // What was just removed may still have the last address.
+                        // A recently removed container may still hold the last free address.
                         try {
                             Thread.sleep(PAUSE);
                         } catch (InterruptedException interruption) {
@@ -93,6 +93,6 @@ public final class ManagerNetworkPlaces implements NetworkPlaces {
                 failure = String.valueOf(e.getMessage());
             }
         }
-        throw TaskFailure.temporary("no manager of the swarm gives a place in the network: " + failure);
+        throw TaskFailure.temporary("failed to request a network attachment from a manager: " + failure);
     }
 }

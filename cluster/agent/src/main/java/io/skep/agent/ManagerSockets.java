@@ -14,15 +14,15 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * Sockets to managers, which break when the manager's machine gives no sign of life for some five seconds, so that the
- * node goes to another one. The kernels see to that with a probe a second while nothing else is said; a heartbeat would
- * notice it much later. An interruption of three seconds breaks nothing.
+ * Creates sockets to managers that fail after about five seconds without a response, so that the node moves to another
+ * manager. TCP keepalive probes, one per second on an idle connection, detect this much sooner than heartbeats would. A
+ * three-second outage does not break the connection.
  */
 final class ManagerSockets {
     private static final int PROBE_SECONDS = 1;
     private static final int PROBES = 4;
 
-    /** Also counts while data is on its way, when the kernel sends no probes. */
+    /** Also applies while data is unacknowledged, when the kernel sends no keepalive probes. */
     private static final int UNANSWERED_MILLIS = 4_500;
 
     /** One thread for all connections of this process: an agent has one or two. */

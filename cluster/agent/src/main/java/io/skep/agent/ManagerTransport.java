@@ -4,25 +4,25 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 
-/** The port through which an agent reaches managers. */
+/** Connects an agent to managers. */
 @FunctionalInterface
 public interface ManagerTransport {
     /**
-     * Begins to connect and does not wait for it; when it fails, so do the calls.
+     * Starts connecting without waiting. If the connection fails, so do its calls.
      *
-     * @param address host:port, as managers tell it
-     * @throws IOException when there can be no connection to that address
+     * @param address host:port, as advertised by managers
+     * @throws IOException if the address is unusable
      */
     Connection open(String address) throws IOException;
 
-    /** A way to one manager. Its calls may be answered on any thread. */
+    /** A connection to one manager. Responses may arrive on any thread. */
     interface Connection {
         Channel channel();
 
         /** Ends all calls at once; never blocks. */
         void close();
 
-        /** Returns a connection that is all there is to a channel. */
+        /** Wraps a channel, which is shut down on close. */
         static Connection of(ManagedChannel channel) {
             return new Connection() {
                 @Override

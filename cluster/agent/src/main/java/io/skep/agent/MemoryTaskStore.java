@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A task store that lasts as long as the process: for nodes that run no containers of their own. */
+/** An in-memory task store, for nodes that run no real containers. */
 public final class MemoryTaskStore implements TaskStore {
     private final Map<String, Task> tasks = new LinkedHashMap<>();
     private @Nullable ClusterNetworking networking;

@@ -3,18 +3,18 @@ package io.skep.agent;
 import io.skep.wire.NetworkAttachmentConfig;
 
 /**
- * The port to managers for containers that are no tasks and want to be in a network of the swarm: managers give them
- * addresses, and tell them by a task of its own kind. May wait; called by any thread.
+ * Attaches standalone containers to swarm networks. Managers allocate the addresses and deliver them in a network
+ * attachment task. Methods may block. Thread-safe.
  */
 public interface NetworkPlaces {
     /**
-     * Asks for a place.
+     * Requests a network attachment.
      *
-     * @return the id of the task that will tell the addresses
-     * @throws TaskFailure when managers refuse, or none answers
+     * @return the ID of the attachment task that will carry the addresses
+     * @throws TaskFailure if the request is rejected or no manager is reachable
      */
     String attach(NetworkAttachmentConfig wanted, String containerId) throws TaskFailure;
 
-    /** Gives a place back; one that managers do not know any more is none. */
+    /** Releases an attachment. An unknown attachment is not an error. */
     void detach(String taskId) throws TaskFailure;
 }

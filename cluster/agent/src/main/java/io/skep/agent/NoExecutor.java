@@ -10,15 +10,15 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 
-/** The task runner of a node that runs no containers: it rejects each task and says why. */
+/** The task runner of a node without a container engine: rejects every task with a reason. */
 public final class NoExecutor implements TaskRunner {
     private final String reason;
     private final InstantSource clock;
 
     /**
-     * Makes an executor that refuses.
+     * Creates the runner.
      *
-     * @param reason for users, in ASCII: it travels in a header
+     * @param reason shown to users; ASCII only, because it is sent in a header
      */
     public NoExecutor(String reason, InstantSource clock) {
         this.reason = reason;
@@ -48,7 +48,7 @@ public final class NoExecutor implements TaskRunner {
                         .setTimestamp(Timestamp.newBuilder()
                                 .setSeconds(now.getEpochSecond())
                                 .setNanos(now.getNano()))
-                        .setMessage("rejected by a node without container engine")
+                        .setMessage("rejected: node has no container engine")
                         .setErr(reason)
                         .build());
     }

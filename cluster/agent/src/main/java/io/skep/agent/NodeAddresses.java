@@ -3,11 +3,11 @@ package io.skep.agent;
 import java.net.InetAddress;
 
 /**
- * How this node is reached.
+ * The ID and addresses of this node.
  *
- * @param nodeId in its swarm
- * @param listen where it listens for other nodes; may be the unspecified address
- * @param advertised as others know it
- * @param data for packets between containers of different nodes
+ * @param nodeId the node ID in the swarm
+ * @param listen the listen address for other nodes; may be the unspecified address
+ * @param advertised the advertise address
+ * @param data the data path address for container traffic between nodes
  */
 public record NodeAddresses(String nodeId, InetAddress listen, InetAddress advertised, InetAddress data) {}

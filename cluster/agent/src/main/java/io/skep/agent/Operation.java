@@ -3,20 +3,20 @@ package io.skep.agent;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Work on a task that a {@link Controller} has begun. */
+/** An asynchronous operation on a task, started by a {@link Controller}. */
 public interface Operation {
-    /** Completes when the work has ended and touches nothing any more, with the reason when it failed. */
+    /** Completes, exceptionally on failure, once the operation has finished and has no further side effects. */
     CompletionStage<Void> ended();
 
-    /** Asks the work to end soon; how it ends then does not matter. Never blocks, may be called again. */
+    /** Requests cancellation, after which the result is ignored. Never blocks. Idempotent. */
     void cancel();
 
-    /** Returns work that is done. */
+    /** Returns a completed operation. */
     static Operation done() {
         return of(CompletableFuture.completedFuture(null), () -> {});
     }
 
-    /** Returns work that could not even begin. */
+    /** Returns an operation that failed to start. */
     static Operation failed(Throwable reason) {
         return of(CompletableFuture.failedFuture(reason), () -> {});
     }

@@ -4,15 +4,15 @@ import io.skep.wire.Peer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The manager on the same node as an agent, where there is one. */
+/** The manager that runs on the same node as the agent, if any. */
 public interface OwnManager {
-    /** Returns where it is, to be called as long as it answers; null while there is none. */
+    /** Returns its address, which is preferred while it is reachable, or null if there is no local manager. */
     @Nullable
     Peer peer();
 
     /**
-     * Returns the managers that it knows of. While it serves nobody the node may be told of no manager any more, and
-     * these may be the only ones that could tell it what it is to be.
+     * Returns the other managers that it knows. While it is not serving, the node receives no manager list, and these
+     * may be the only managers that can tell the node its role.
      */
     List<Peer> others();
 }

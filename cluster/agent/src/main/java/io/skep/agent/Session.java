@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -37,14 +38,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One session with one manager, from the registration to its end.
+ * One dispatcher session with one manager, from registration until it is closed.
  *
- * <p>All that happens is an {@link Input}, handled on the serial executor one after the other: messages of the three
- * streams, answers to heartbeats and reports, the passing of time. Each stream has at most one input on its way,
- * because the next message is asked for when the last was handled, and so has each kind of call and delay.
+ * <p>Every stream message, RPC response and timer is an {@link Input}, handled in order on the serial executor. Each
+ * stream has at most one event in flight, because the next message is requested only after the previous one was
+ * handled. The same holds for each kind of RPC and timer.
  *
- * <p>The end of any stream, or the failure of any call, ends the session; the owner builds the next. Whatever arrives
- * afterwards is dropped. Methods are called on the serial executor.
+ * <p>The session closes when any stream ends or any RPC fails, and the owner opens a new one. Later events are dropped.
+ * Methods are called on the serial executor.
  */
 final class Session {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
@@ -54,9 +55,9 @@ final class Session {
     private static final Duration HEARTBEAT_MIN = Duration.ofMillis(100);
     private static final int STATUSES_PER_CALL_MAX = 100;
 
-    /** What a session tells its owner, on the serial executor. */
+    /** Receives session events, on the serial executor. */
     interface Listener {
-        /** The manager accepted the node; told before the first message. */
+        /** The manager accepted the node. Called before the first message. */
         void registered(String sessionId);
 
         void message(SessionMessage message);
@@ -67,15 +68,15 @@ final class Session {
         /** The manager has answered {@link #describe}. */
         void described(NodeDescription description, Status status);
 
-        /** The session is over; told once, as the last. */
+        /** The session is closed. Called once, as the last event. */
         void ended(End end);
     }
 
     /**
-     * How a session ended.
+     * The outcome of a closed session.
      *
      * @param registered whether the manager had accepted the node
-     * @param status why; OK when the owner wished it
+     * @param status the reason; OK if the owner closed it
      */
     record End(boolean registered, Status status) {}
 
@@ -113,7 +114,7 @@ final class Session {
     private final Deadline.Ticker ticker;
     private final Listener listener;
 
-    /** What ends the readings of logs that managers subscribed to, by the id of the subscription. */
+    /** The cancel actions of the active log subscriptions, by subscription ID. */
     private final Map<String, Runnable> readings = new LinkedHashMap<>();
 
     private String sessionId = "";
@@ -122,7 +123,7 @@ final class Session {
     private @Nullable Stream<ListenSubscriptionsRequest, SubscriptionMessage> subscriptions;
     private @Nullable Stream<ListenCallsRequest, WaitingCall> calls;
 
-    /** Until the node is accepted the time it may take, from then on the time of the next heartbeat. */
+    /** The registration timeout, and after registration the heartbeat timer. */
     private @Nullable Future<?> delay;
 
     private boolean registered;
@@ -155,7 +156,7 @@ final class Session {
      * @param resume the id of the session before, or empty
      */
     void open(NodeDescription description, String resume) {
-        Stream<SessionRequest, SessionMessage> opened = new Stream<>("the session", Message::new);
+        Stream<SessionRequest, SessionMessage> opened = new Stream<>("session stream", Message::new);
         messages = opened;
         schedule(new NotAccepted(), FIRST_MESSAGE_TIMEOUT);
         dispatcher.session(
@@ -176,7 +177,7 @@ final class Session {
                                 .setSessionId(sessionId)
                                 .build(),
                         new Answer<UpdateDescriptionResponse>(
-                                "a description", _ -> new Described(description, Status.OK)) {
+                                "description update", _ -> new Described(description, Status.OK)) {
                             @Override
                             public void onError(Throwable t) {
                                 arrive(new Described(description, Status.fromThrowable(t)));
@@ -184,7 +185,7 @@ final class Session {
                         });
     }
 
-    /** Statuses are to be reported; those that are noted until this step has its turn go in one call. */
+    /** Schedules a status update. All statuses queued before it runs are sent in one RPC. */
     void statusesWait() {
         if (!statusesWaitUnderway) {
             statusesWaitUnderway = true;
@@ -192,17 +193,17 @@ final class Session {
         }
     }
 
-    /** Ends the session as its owner wishes. */
+    /** Closes the session at the owner's request. */
     void end() {
         finish(Status.OK);
     }
 
-    /** Something happened, on any thread. */
+    /** Posts an event from any thread. */
     private void arrive(Input input) {
         try {
             serial.execute(() -> handle(input));
         } catch (RejectedExecutionException e) {
-            LOG.debug("The agent is closed; dropped {}.", input.getClass().getSimpleName());
+            LOG.debug("agent: stopped, dropping event {}", input.getClass().getSimpleName());
         }
     }
 
@@ -217,8 +218,11 @@ final class Session {
         try {
             react(input);
         } catch (RuntimeException e) {
-            LOG.error("A fault of this node ends the session.", e);
-            finish(Status.INTERNAL.withDescription("a fault of this node: " + e).withCause(e));
+            LOG.error("agent: closing the session after an internal error", e);
+            finish(Status.INTERNAL
+                    .withDescription(
+                            "internal error: " + Objects.requireNonNullElse(e.getMessage(), "see the daemon log"))
+                    .withCause(e));
             throw e;
         }
     }
@@ -242,7 +246,7 @@ final class Session {
                 if (assignments.apply(message.message())) {
                     next(changes);
                 } else {
-                    finish(Status.DATA_LOSS.withDescription("the manager left out a change of the assignments"));
+                    finish(Status.DATA_LOSS.withDescription("the assignments stream skipped an update"));
                 }
             }
             case Subscription subscription -> {
@@ -298,15 +302,15 @@ final class Session {
 
     private void begin() {
         assignments.begin();
-        Stream<AssignmentsRequest, AssignmentsMessage> assigned = new Stream<>("the assignments", Changes::new);
+        Stream<AssignmentsRequest, AssignmentsMessage> assigned = new Stream<>("assignments stream", Changes::new);
         changes = assigned;
         dispatcher.assignments(
                 AssignmentsRequest.newBuilder().setSessionId(sessionId).build(), assigned);
         Stream<ListenSubscriptionsRequest, SubscriptionMessage> listening =
-                new OfferedStream<>("the log subscriptions", Subscription::new);
+                new OfferedStream<>("log subscription stream", Subscription::new);
         subscriptions = listening;
         logBroker.listenSubscriptions(ListenSubscriptionsRequest.getDefaultInstance(), listening);
-        Stream<ListenCallsRequest, WaitingCall> called = new OfferedStream<>("the calls of managers", Called::new);
+        Stream<ListenCallsRequest, WaitingCall> called = new OfferedStream<>("node call stream", Called::new);
         calls = called;
         nodeCalls.listen(ListenCallsRequest.getDefaultInstance(), called);
         statuses.resendAll();
@@ -319,7 +323,7 @@ final class Session {
                 .withDeadline(callDeadline())
                 .heartbeat(
                         HeartbeatRequest.newBuilder().setSessionId(sessionId).build(),
-                        new Answer<HeartbeatResponse>("a heartbeat", HeartbeatAnswer::new));
+                        new Answer<HeartbeatResponse>("heartbeat", HeartbeatAnswer::new));
     }
 
     private void report() {
@@ -338,7 +342,7 @@ final class Session {
                 .withDeadline(callDeadline())
                 .updateTaskStatus(
                         request,
-                        new Answer<UpdateTaskStatusResponse>("a status report", response -> new StatusesTaken()));
+                        new Answer<UpdateTaskStatusResponse>("task status update", response -> new StatusesTaken()));
     }
 
     private Deadline callDeadline() {
@@ -371,7 +375,7 @@ final class Session {
             cause = cause.getCause();
         }
         return ended.status()
-                .withDescription(ended.what() + " ended: " + reason
+                .withDescription(ended.what() + " failed: " + reason
                         + (cause == null || cause.getMessage() == null ? "" : " (" + cause.getMessage() + ")"));
     }
 
@@ -387,7 +391,7 @@ final class Session {
         }
     }
 
-    /** A stream from the manager that hands over one message at a time. */
+    /** A server stream that delivers one message at a time. */
     private class Stream<Q, R> implements ClientResponseObserver<Q, R> {
         private final String what;
         private final Function<R, Input> toInput;
@@ -412,7 +416,7 @@ final class Session {
 
         void cancel() {
             if (call != null) {
-                call.cancel("the session is over", null);
+                call.cancel("session closed", null);
             }
         }
 
@@ -432,7 +436,7 @@ final class Session {
         }
     }
 
-    /** A stream of something that this node offers, and not every manager wants. */
+    /** A server stream that some managers do not implement. */
     private final class OfferedStream<Q, R> extends Stream<Q, R> {
         private final String offered;
 
@@ -444,14 +448,14 @@ final class Session {
         @Override
         public void onError(Throwable t) {
             if (Status.fromThrowable(t).getCode() == Status.Code.UNIMPLEMENTED) {
-                LOG.info("This manager does not know {}: they are not offered to it.", offered);
+                LOG.info("agent: the manager does not support the {}, continuing without it", offered);
             } else {
                 super.onError(t);
             }
         }
     }
 
-    /** The answer to one call. */
+    /** Turns the response of a unary RPC into an event. */
     private class Answer<R> implements StreamObserver<R> {
         private final String what;
         private final Function<R, Input> toInput;

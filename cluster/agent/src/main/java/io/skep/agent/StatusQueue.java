@@ -11,23 +11,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The task statuses that managers have not confirmed yet, and all that were reported, so that a new session can be told
- * everything again.
+ * Queues task statuses for the manager, and retains the latest status of every task so that a new session can resend
+ * them all.
  *
- * <p>Bounded by the number of assigned tasks: only the newest status of a task waits, and {@link #forget} drops what
- * was removed. A status never goes back to an earlier state. Used on the serial executor.
+ * <p>Bounded by the number of assigned tasks: only the latest status of a task is queued, and {@link #forget} drops
+ * removed tasks. A status never returns to an earlier state. Confined to the serial executor.
  */
 final class StatusQueue {
     private final Set<String> expected = new LinkedHashSet<>();
     private final Map<String, TaskStatus> known = new LinkedHashMap<>();
     private final Map<String, TaskStatus> waiting = new LinkedHashMap<>();
 
-    /** A task is assigned: from now on its statuses count. */
+    /** Starts accepting the statuses of an assigned task. */
     void expect(String taskId) {
         expected.add(taskId);
     }
 
-    /** Notes a status; returns whether it is news about a task of this node. */
+    /** Queues a status; returns whether it is a new status of an assigned task. */
     boolean offer(String taskId, TaskStatus status) {
         if (!expected.contains(taskId)) {
             return false;
@@ -43,13 +43,13 @@ final class StatusQueue {
         return true;
     }
 
-    /** Lets everything known be sent again, to a manager that may not have it. */
+    /** Queues all known statuses again, for a new session. */
     void resendAll() {
         waiting.clear();
         waiting.putAll(known);
     }
 
-    /** Takes up to that many statuses, those that wait longest first. */
+    /** Dequeues up to that many statuses, oldest first. */
     List<TaskStatusUpdate> take(int countMax) {
         List<TaskStatusUpdate> batch = new ArrayList<>();
         Iterator<Map.Entry<String, TaskStatus>> entries = waiting.entrySet().iterator();

@@ -2,9 +2,9 @@ package io.skep.agent;
 
 import io.skep.wire.TaskStatus;
 
-/** Takes what became of a task, on its way to the managers. */
+/** Accepts task status updates for delivery to a manager. */
 @FunctionalInterface
 public interface StatusReporter {
-    /** Notes the newest status of a task of this node; never blocks. Any thread. */
+    /** Reports the latest status of a task. Never blocks. Thread-safe. */
     void report(String taskId, TaskStatus status);
 }

@@ -1,6 +1,6 @@
 package io.skep.agent;
 
-/** Why an operation on a task failed; the message is for users. */
+/** The failure of a task operation. The message is shown to users. */
 public final class TaskFailure extends Exception {
     private enum Kind {
         FATAL,
@@ -16,26 +16,26 @@ public final class TaskFailure extends Exception {
         this.kind = kind;
     }
 
-    /** Another try would not help: the task has failed. */
+    /** Returns a permanent failure. */
     public static TaskFailure fatal(String message) {
         return new TaskFailure(message, Kind.FATAL);
     }
 
-    /** Another try may help. */
+    /** Returns a failure that is retried. */
     public static TaskFailure temporary(String message) {
         return new TaskFailure(message, Kind.TEMPORARY);
     }
 
-    /** As {@link #temporary}, but it may last until somebody helps, so the status of the task tells it. */
+    /** Like {@link #temporary}, but may need an operator's help, so it is shown in the task status. */
     public static TaskFailure waiting(String message) {
         return new TaskFailure(message, Kind.WAITING);
     }
 
     /**
-     * The task ended by itself or was ended.
+     * Returns the failure of a task that exited or was killed.
      *
-     * @param exitCode 0 where the task took being ended for its usual end
-     * @param reason more about it, or empty
+     * @param exitCode 0 if the task exited cleanly when it was stopped
+     * @param reason further detail, or empty
      */
     public static TaskFailure exited(int exitCode, String reason) {
         return new TaskFailure(

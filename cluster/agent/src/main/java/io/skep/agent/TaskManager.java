@@ -26,17 +26,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the tasks of a node: each has a {@link Controller} and walks through its states as its desired state says.
+ * Runs the tasks of a node: drives each one toward its desired state through its {@link Controller}.
  *
- * <p>All that is known of a task is in the {@link TaskStore} before it is reported, and before the operation begins
- * that belongs to a state. So an agent that is started again goes on where the last one was: a task that ran is waited
- * for, not started, whether a manager can be reached or not. What the own status says of a task counts, whatever a
- * manager believes; the status a manager sends counts for tasks of which nothing is known here.
+ * <p>A task's state is saved in the {@link TaskStore} before it is reported and before the corresponding operation
+ * starts. A restarted agent therefore resumes where the last one stopped, even without a manager: it waits for a
+ * running task instead of starting it again. The local status of a task takes precedence; the manager's status is used
+ * only for unknown tasks.
  *
- * <p>A task that is no longer assigned is stopped, removed and only then forgotten; that is tried until it succeeds.
+ * <p>A task that is no longer assigned is stopped, removed and only then deleted from the store. This is retried until
+ * it succeeds.
  *
- * <p>Runs on the serial executor alone. Bounded by the tasks that are assigned: each has at most one operation and two
- * delays under way.
+ * <p>Confined to the serial executor. Bounded by the assigned tasks: each has at most one operation and two timers.
  */
 public final class TaskManager implements TaskRunner {
     private static final Logger LOG = LoggerFactory.getLogger(TaskManager.class);
@@ -152,7 +152,7 @@ public final class TaskManager implements TaskRunner {
         store.remove(taskId);
     }
 
-    /** Returns what a task needs and this node does not have, or null. */
+    /** Returns the name of a missing secret or config of a task, or null. */
     @Nullable
     String missing(Task task) {
         ContainerSpec container = task.getSpec().getContainer();
@@ -188,12 +188,12 @@ public final class TaskManager implements TaskRunner {
         return serial().schedule(() -> guarded(step), after.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /** Gives a step to the executor, from any thread. */
+    /** Submits a step to the executor, from any thread. */
     void give(Runnable step) {
         try {
             serial().execute(() -> guarded(step));
         } catch (RejectedExecutionException e) {
-            LOG.debug("The agent is closed; the next one looks at its tasks.");
+            LOG.debug("agent: stopped, tasks resume at the next start");
         }
     }
 
@@ -201,7 +201,7 @@ public final class TaskManager implements TaskRunner {
         try {
             step.run();
         } catch (RuntimeException e) {
-            LOG.error("A fault of this node stops a task on its way.", e);
+            LOG.error("agent: internal error while advancing a task", e);
             throw e;
         }
     }

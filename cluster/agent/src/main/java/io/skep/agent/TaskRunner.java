@@ -10,41 +10,41 @@ import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * The port to what becomes of the tasks that a node is assigned. Called on the serial executor of the agent, in the
- * order of the assignments; methods must hand the work on and return.
+ * Runs the tasks assigned to a node. Called on the agent's serial executor in assignment order, so methods must not
+ * block.
  */
 public interface TaskRunner {
-    /** Returns why this node takes no tasks at all, in ASCII, or the empty string when it takes them. */
+    /** Returns the reason, in ASCII, why this node cannot run tasks, or an empty string if it can. */
     String unavailable();
 
     /**
-     * Called once, before all that follows, when the agent starts: takes up the tasks that it has from before.
+     * Resumes the stored tasks. Called once when the agent starts, before tasks are assigned.
      *
-     * @param serial what all other calls come on; the runner may give it its own steps
+     * @param serial the executor of all other calls; the runner may submit its own steps to it
      */
     default void start(ScheduledExecutorService serial) {
-        // Nothing is left from before.
+        // There are no stored tasks.
     }
 
-    /** Takes note of the secrets and configs that the tasks of this node may use from now on; replaces those before. */
+    /** Replaces the secrets and configs available to the tasks of this node. */
     void provide(List<Secret> secrets, List<Config> configs);
 
-    /** Takes note of the networks of the cluster as they concern this node; replaces what was said before. */
+    /** Replaces the cluster network configuration. */
     default void networking(ClusterNetworking networking) {
-        // What runs no containers is in no network.
+        // A runner without containers joins no network.
     }
 
-    /** A task is assigned, or its assignment changed: its desired state never goes back. */
+    /** Assigns a task or updates its assignment. Its desired state never decreases. */
     void assign(Task task, StatusReporter reporter);
 
-    /** A task is no longer wanted here: it is stopped and all it left is removed. */
+    /** Stops an unassigned task and removes its resources. */
     void remove(String taskId);
 
     /**
-     * Reads the logs of the tasks of this node that are selected.
+     * Reads the logs of the selected tasks on this node.
      *
-     * @param sink is told the end, also when that is wished
-     * @return ends the reading; may be called at any time on the serial executor
+     * @param sink is always notified of the end, also after cancellation
+     * @return cancels the read; may be called at any time on the serial executor
      */
     default Runnable logs(LogSelector selector, LogSubscriptionOptions options, LogSink sink) {
         // Without the end a reader of logs would wait for ever.
@@ -52,8 +52,8 @@ public interface TaskRunner {
         return () -> {};
     }
 
-    /** A manager has listed all tasks of this node: every other that is left from before is to be removed, too. */
+    /** Removes all tasks, including resumed ones, that are missing from a complete assignment. */
     default void retain(Set<String> taskIds) {
-        // Nothing is left from before.
+        // There are no stored tasks.
     }
 }

@@ -6,27 +6,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port to what a node keeps of its tasks and their networks while its agent does not run. What was put before the
- * process ended is there when the next begins. Called on the serial executor of the agent; a method that cannot keep
- * its promise says so in the log, and the agent goes on.
+ * Persists the tasks and network configuration of a node across agent restarts. Called on the agent's serial executor.
+ * A failed write is logged, and the agent continues.
  */
 public interface TaskStore {
-    /** Returns all tasks, each with the newest status that was put, those first that were put first. */
+    /** Returns all tasks with their latest status, in insertion order. */
     List<Task> load();
 
-    /** Keeps a task, with its status, instead of what was known of it. */
+    /** Stores or replaces a task and its status. */
     void put(Task task);
 
-    /** Keeps the newest status of a task that is kept. */
+    /** Updates the status of a stored task. */
     void putStatus(String taskId, TaskStatus status);
 
-    /** Forgets a task. */
+    /** Deletes a task. */
     void remove(String taskId);
 
-    /** Returns what managers said last of the cluster's networks, or null when they never did. */
+    /** Returns the stored cluster network configuration, or null if there is none. */
     @Nullable
     ClusterNetworking networking();
 
-    /** Keeps what managers say of the cluster's networks instead of what they said before. */
+    /** Replaces the stored cluster network configuration. */
     void putNetworking(ClusterNetworking networking);
 }

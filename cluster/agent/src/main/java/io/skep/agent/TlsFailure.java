@@ -61,9 +61,10 @@ final class TlsFailure implements ClientInterceptor {
         Throwable tls = failure instanceof SSLException ? failure : failure.getCause();
         if (tls instanceof SSLException) {
             reason = PeerRefusal.of(failure)
-                    .map(refused -> "this node rejects the manager's certificate: " + refused.message())
-                    .orElseGet(() -> "TLS failed: " + tls.getMessage()
-                            + "; the manager may reject this node's certificate, so compare the clocks of both hosts");
+                    .map(refused -> "this node rejected the manager's certificate: " + refused.message())
+                    .orElseGet(
+                            () -> "TLS failed: " + tls.getMessage()
+                                    + "; the manager may have rejected this node's certificate, check the clocks of both hosts");
         }
     }
 

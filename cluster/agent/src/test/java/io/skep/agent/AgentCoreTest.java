@@ -34,7 +34,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The agent in one thread, under virtual time. */
+/** Tests the agent on one thread under virtual time. */
 class AgentCoreTest {
     private static final Peer MANAGER = peer("m1", "10.0.0.1:2377");
     private static final Peer OWN = peer("m2", "127.0.0.1:2377");
@@ -429,7 +429,7 @@ class AgentCoreTest {
         }
     }
 
-    /** Tasks that do what a test says. */
+    /** A task runner that the test controls. */
     private final class Tasks implements TaskRunner {
         private final Map<String, StatusReporter> reporters = new LinkedHashMap<>();
         private final List<Integer> connectionsAtStart = new ArrayList<>();

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The agent as a node of a swarm that a real Docker Engine manages. */
+/** Tests the agent in a swarm managed by a real Docker Engine. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class AgentOnStockManagerTest {
     private static final Clock CLOCK = Clock.systemUTC();
@@ -332,7 +332,7 @@ class AgentOnStockManagerTest {
         }
     }
 
-    /** Runs nothing, and says that it does. */
+    /** Reports tasks as running without running anything. */
     private static final class Pretence extends SilentExecutor {
         private final List<String> calls = new CopyOnWriteArrayList<>();
         private final List<String> secrets = new CopyOnWriteArrayList<>();
@@ -389,7 +389,7 @@ class AgentOnStockManagerTest {
         }
     }
 
-    /** What the agent told, to be waited for. */
+    /** Records agent events so that tests can await them. */
     private static final class Events implements AgentListener {
         private final BlockingQueue<String> names = new LinkedBlockingQueue<>();
         private final BlockingQueue<SessionMessage> messages = new LinkedBlockingQueue<>();

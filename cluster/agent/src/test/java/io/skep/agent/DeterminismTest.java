@@ -14,28 +14,31 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What runs in a simulation gets time, chance, threads and the network from its ports alone, and iterates over nothing
- * whose order differs from run to run.
+ * Checks that the simulated classes get time, randomness, threads and the network only from injected dependencies, and
+ * use no collection with an unstable iteration order.
  */
 class DeterminismTest {
-    /** The classes at the edge of the house, which a simulation replaces or leaves away. */
-    private static final Set<String> EDGE = Set.of(
-            "Agent",
-            "CertificateCalls",
-            "CertificateRenewal",
-            "Enrolment",
-            "EnrolmentException",
-            "FileTaskStore",
-            "HostDescription",
-            "LiveCredentials",
-            "ManagerChannels",
-            "ManagerNetworkPlaces",
-            "ManagerSockets",
-            "Stop",
-            "TlsFailure");
+    /** The I/O classes, which a simulation replaces or omits. */
+    private static final Set<String> EDGE = Stream.of(
+                    Agent.class,
+                    CertificateCalls.class,
+                    CertificateRenewal.class,
+                    Enrolment.class,
+                    EnrolmentException.class,
+                    FileTaskStore.class,
+                    HostDescription.class,
+                    LiveCredentials.class,
+                    ManagerChannels.class,
+                    ManagerNetworkPlaces.class,
+                    ManagerSockets.class,
+                    TlsFailure.class)
+            .map(Class::getSimpleName)
+            .collect(Collectors.toSet());
 
     private static final Pattern FORBIDDEN = Pattern.compile(String.join(
             "|",
@@ -75,37 +78,39 @@ class DeterminismTest {
 
     @Test
     void seesWhatIsForbidden() throws Exception {
-        List<String> found = violations(ClassFile.of().parse(folder().resolve("CertificateCalls.class")));
+        List<String> found = violations(ClassFile.of().parse(classFile(CertificateCalls.class)));
         assertThat(found).anyMatch(each -> each.contains("withDeadlineAfter"));
-        assertThat(violations(ClassFile.of().parse(folder().resolve("HostDescription.class"))))
+        assertThat(violations(ClassFile.of().parse(classFile(HostDescription.class))))
                 .anyMatch(each -> each.contains("java/nio/file/Files.lines"));
     }
 
-    @Test
-    void everyEdgeClassIsThere() throws Exception {
-        assertThat(EDGE)
-                .allSatisfy(
-                        name -> assertThat(folder().resolve(name + ".class")).exists());
+    private static List<Path> classes() throws IOException, URISyntaxException {
+        List<Path> core = allClasses().stream()
+                .filter(file -> !EDGE.contains(outerName(file)))
+                .toList();
+        assertThat(core).contains(classFile(Session.class), classFile(TaskManager.class));
+        return core;
     }
 
-    private static List<Path> classes() throws IOException, URISyntaxException {
-        try (var files = Files.list(folder())) {
-            List<Path> core = files.filter(file -> file.toString().endsWith(".class"))
-                    .filter(file -> !EDGE.contains(outerName(file)))
+    /** Returns the class files of the module, including subpackages. */
+    private static List<Path> allClasses() throws IOException, URISyntaxException {
+        try (var files = Files.walk(folder().resolve("io/skep/agent"))) {
+            return files.filter(file -> file.toString().endsWith(".class"))
                     .sorted()
                     .toList();
-            assertThat(core).anyMatch(file -> outerName(file).equals("Session"));
-            return core;
         }
+    }
+
+    private static Path classFile(Class<?> type) throws URISyntaxException {
+        return folder().resolve(type.getName().replace('.', '/') + ".class");
     }
 
     private static Path folder() throws URISyntaxException {
         return Path.of(AgentCore.class
-                        .getProtectionDomain()
-                        .getCodeSource()
-                        .getLocation()
-                        .toURI())
-                .resolve("io/skep/agent");
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI());
     }
 
     private static String outerName(Path file) {

@@ -19,16 +19,16 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Containers that outlive agents. {@link #executor} makes the executor of one agent; what it does takes time, fails and
- * ignores cancels as {@link #faults} says.
+ * Fake containers that outlive agents. {@link #executor} creates the executor for one agent; its operations take time,
+ * fail and ignore cancellation as configured by {@link #faults}.
  */
 final class FakeContainers {
-    /** How badly things go: the chance in percent that an operation does so. */
+    /** The probability of each fault per operation, in percent. */
     record Faults(int temporary, int fatal, int deaf, int hangs, Duration longest) {
         static final Faults NONE = new Faults(0, 0, 0, 0, Duration.ofMillis(100));
     }
 
-    /** What there is of one task on the node. */
+    /** The container of one task. */
     static final class Container {
         private boolean running;
         private int starts;

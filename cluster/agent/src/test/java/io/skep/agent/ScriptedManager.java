@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Managers whose every answer is written in a test. Answers come at once; a deadline passes in virtual time. */
+/** Fake managers whose responses the test provides. Responses arrive immediately; deadlines expire in virtual time. */
 final class ScriptedManager implements ManagerTransport {
     private final VirtualTime time;
     private final List<Call> calls = new ArrayList<>();
@@ -88,7 +88,7 @@ final class ScriptedManager implements ManagerTransport {
         };
     }
 
-    /** One call as the manager sees it. */
+    /** The server side of one RPC. */
     final class Call {
         private final String method;
         private final @Nullable Deadline deadline;
@@ -141,7 +141,7 @@ final class ScriptedManager implements ManagerTransport {
         }
     }
 
-    /** One call as the agent sees it. */
+    /** The client side of one RPC. */
     private final class Side<Q, R> extends ClientCall<Q, R> {
         private final Call call;
 

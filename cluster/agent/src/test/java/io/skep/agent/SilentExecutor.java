@@ -5,7 +5,7 @@ import io.skep.wire.PluginDescription;
 import io.skep.wire.Task;
 import java.util.List;
 
-/** What the executors of tests have in common: no drivers, no logs, and nothing left behind. */
+/** Base class for test executors: no drivers, no logs and nothing to clean up. */
 abstract class SilentExecutor implements Executor {
     @Override
     public Runnable logs(Task task, LogSubscriptionOptions options, LogSink sink) {

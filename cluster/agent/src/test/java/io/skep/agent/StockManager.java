@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A real Docker Engine that is a manager, on a host of its own (bin/lib/hosts), asked with the docker CLI. */
+/** A real Docker Engine manager on its own test host (bin/lib/hosts), driven through the docker CLI. */
 final class StockManager implements AutoCloseable {
     private static final Path HOSTS = Path.of(System.getProperty("skep.home"), "bin", "lib", "hosts");
     private static final Path STATE = Path.of("/var/tmp/skep-agent-test");

@@ -21,7 +21,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 import org.jspecify.annotations.Nullable;
 
-/** Whatever managers wish, however containers behave and whenever the agent is started again. */
+/** Checks task invariants under random assignments, container faults and agent restarts. */
 class TaskManagerPropertiesTest {
     private static final FakeContainers.Faults BAD = new FakeContainers.Faults(20, 8, 15, 5, Duration.ofSeconds(5));
     private static final TaskState[] DESIRED = {
@@ -38,7 +38,7 @@ class TaskManagerPropertiesTest {
         LIST
     }
 
-    /** One thing that happens: to a task, and how much of it. */
+    /** One random event, with its task and amount. */
     record Event(What what, int task, int amount) {}
 
     @Property(tries = 400, seed = "1")
@@ -81,7 +81,7 @@ class TaskManagerPropertiesTest {
                 .ofMaxSize(60);
     }
 
-    /** A node, what its manager wishes of it, and what it has reported. */
+    /** A node with its assignments and reported statuses. */
     private static final class House {
         private final VirtualTime time = new VirtualTime();
         private final FakeContainers containers;

@@ -19,8 +19,8 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Time that passes only when a test says so, and the steps that are due in it, run on the thread of the test. Each
- * process has an executor of its own, and what it was given ends with it.
+ * A clock that advances only when the test says so, and runs due steps on the test thread. Each simulated process has
+ * its own executor, whose steps are cancelled when it shuts down.
  */
 final class VirtualTime implements InstantSource {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
@@ -70,7 +70,7 @@ final class VirtualTime implements InstantSource {
         return new Life();
     }
 
-    /** The executor of one life. */
+    /** The executor of one simulated process. */
     final class Life extends AbstractExecutorService implements ScheduledExecutorService {
         private final List<Step<?>> given = new ArrayList<>();
         private boolean closed;

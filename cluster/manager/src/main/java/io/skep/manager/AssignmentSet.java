@@ -23,11 +23,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What one node has been told to run, and what it must be told next.
+ * Tracks the assignments sent to one node and computes the changes to send next.
  *
- * <p>Tasks are told once they are assigned, and stay told until they are removed from the state: the node keeps the
- * containers of finished tasks exactly as long. Secrets and configs are told with the first task that uses them and
- * taken back with the last, when that is over or gone. Not safe for use by several threads.
+ * <p>A task is sent once it is assigned, and stays in the set until it is deleted from the store; the node keeps the
+ * containers of finished tasks for exactly that long. Secrets and configs are sent with the first task that uses them,
+ * and removed when the last such task finishes or is deleted. Not thread-safe.
  */
 final class AssignmentSet {
     private final String nodeId;
@@ -39,7 +39,7 @@ final class AssignmentSet {
         this.nodeId = nodeId;
     }
 
-    /** Returns everything, for a node that has been told nothing yet. */
+    /** Returns all assignments, for a new stream. */
     List<AssignmentChange> complete(ClusterState state) {
         Set<String> all = new LinkedHashSet<>();
         state.tasksOfNode(nodeId).forEach(task -> all.add(task.getId()));
@@ -47,9 +47,9 @@ final class AssignmentSet {
     }
 
     /**
-     * Takes over what became of some tasks.
+     * Updates the set for the changed tasks.
      *
-     * @return what the node must be told, in no particular order; empty when it knows all that it needs
+     * @return the changes to send, in no particular order; empty if the node is up to date
      */
     List<AssignmentChange> changes(ClusterState state, Collection<String> taskIds) {
         Map<String, AssignmentChange> changes = new LinkedHashMap<>();

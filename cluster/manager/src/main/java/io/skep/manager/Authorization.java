@@ -22,14 +22,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which callers may call which method.
+ * Authorizes each RPC by the caller's certificate.
  *
- * <p>TLS has verified the certificate, if the caller showed one. What remains is whether its role may call the method,
- * whether the node was removed, and whether the certificate is one of this cluster: an old root may have signed for
- * two. A method that is not listed here is for managers only.
+ * <p>TLS has already verified the certificate, if there is one. This class checks that the role may call the method,
+ * that the node has not been removed, and that the certificate belongs to this cluster, because an old root CA may have
+ * signed for two. Methods not listed here are for managers only.
  *
- * <p>A node that shows an expired certificate can get a new one, and nothing else. Only managers go on talking to each
- * other: if all have slept for so long, they need a leader before anybody gets a certificate.
+ * <p>A node with an expired certificate may only renew it. Managers may still call each other: if all their
+ * certificates expired during an outage, they must elect a leader before any can be renewed.
  */
 final class Authorization implements ServerInterceptor {
     private static final Set<String> OPEN = Set.of(
@@ -43,7 +43,7 @@ final class Authorization implements ServerInterceptor {
             LogBrokerGrpc.SERVICE_NAME,
             NodeCallsGrpc.SERVICE_NAME,
             ResourceAllocatorGrpc.SERVICE_NAME);
-    /** Of the most frequent method, which asks the call itself who calls. */
+    /** The most frequent method reads the caller from the call attributes, and needs no context. */
     private static final String WITHOUT_CONTEXT =
             DispatcherGrpc.getHeartbeatMethod().getFullMethodName();
 
@@ -98,7 +98,7 @@ final class Authorization implements ServerInterceptor {
     }
 
     private @Nullable String refusalOfExpired(Caller caller, @Nullable Cluster cluster, @Nullable String service) {
-        // Who was removed is on the list of those only until some days after the certificate's end.
+        // A removed node stays blacklisted only until a few days after its certificate expires.
         if (cluster != null && state.get().nodes().get(caller.nodeId()) == null) {
             return removed(caller);
         }

@@ -7,16 +7,16 @@ import io.skep.certs.NodeIdentity;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is at the other end of a connection, as its verified certificate says.
+ * The client of a connection, identified by its verified certificate.
  *
- * @param identity what the certificate says
- * @param address IP address that the connection comes from, without port
- * @param link the connection, where more is known of it than that calls come over it
+ * @param identity the identity in the certificate
+ * @param address the client's IP address, without port
+ * @param link the liveness of the connection, or null if it is not monitored
  * @param expired whether the certificate had expired when the connection was opened
  */
 public record Caller(
         NodeIdentity identity, String address, @Nullable Link link, boolean expired) {
-    /** Where a connection, and with it each call, says who is at its other end; absent without certificate. */
+    /** The connection and call attribute that holds the caller; absent without a client certificate. */
     public static final Attributes.Key<Caller> ATTRIBUTE = Attributes.Key.create("caller");
 
     /** The caller of the current RPC; absent when an open method is called without certificate. */
@@ -38,7 +38,7 @@ public record Caller(
 
     private static Caller required(@Nullable Caller caller) {
         if (caller == null) {
-            throw new IllegalStateException("this method must not be open to callers without certificate");
+            throw new IllegalStateException("this RPC requires a client certificate");
         }
         return caller;
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds out who opened a connection: what the certificate says that TLS has verified, if the caller showed one. */
+/** Identifies the client of each new connection from its verified TLS certificate, if it presented one. */
 final class CallerFilter extends ServerTransportFilter {
     private static final Logger LOG = LoggerFactory.getLogger(CallerFilter.class);
 
@@ -23,9 +23,9 @@ final class CallerFilter extends ServerTransportFilter {
     private final InstantSource clock;
 
     /**
-     * Makes it.
+     * Creates the filter.
      *
-     * @param links finds what is known of the connection from an address
+     * @param links looks up the liveness of a connection by its remote address
      */
     CallerFilter(Function<InetSocketAddress, @Nullable Link> links, InstantSource clock) {
         this.links = links;
@@ -51,7 +51,7 @@ final class CallerFilter extends ServerTransportFilter {
             return attributes;
         } catch (CredentialException e) {
             LOG.warn(
-                    "a caller from {} shows a certificate that is no node's: {}",
+                    "rpc: client {} presented a certificate that is not a node certificate: {}",
                     attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                     e.getMessage());
             return attributes;

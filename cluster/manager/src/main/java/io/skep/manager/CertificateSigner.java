@@ -35,10 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Signs what nodes asked for, while this manager leads.
+ * Signs pending node certificate requests while this manager is the leader.
  *
- * <p>Whoever waits for a certificate is found in the commits, and in the whole state when leadership begins, so a
- * request is signed even if the leader that took it is gone. One thread signs; a node waits in line at most once.
+ * <p>Requests are found in each commit, and in the whole state when leadership starts, so a request survives the loss
+ * of the leader that accepted it. One thread signs; each node is queued at most once.
  */
 final class CertificateSigner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateSigner.class);
@@ -53,12 +53,12 @@ final class CertificateSigner implements AutoCloseable {
     private final Set<String> queued = ConcurrentHashMap.newKeySet();
     private volatile boolean leading;
 
-    // Of the worker thread: the authority of the root that it was made of.
+    // Confined to the worker thread: the cached CA, and the root that it was loaded from.
     private @Nullable RootCA authorityOf;
     private @Nullable RootCertificateAuthority authority;
 
     /**
-     * Makes a signer that rests until this manager leads.
+     * Creates a signer that is idle until this manager becomes the leader.
      *
      * @param submit runs a command on the leader
      */
@@ -117,7 +117,7 @@ final class CertificateSigner implements AutoCloseable {
             try {
                 worker.execute(() -> sign(node.getId()));
             } catch (RejectedExecutionException e) {
-                LOG.debug("stopping: node {} gets its certificate from the next leader", node.getId());
+                LOG.debug("ca: stopping, the next leader will issue the certificate node.id={}", node.getId());
             }
         }
     }
@@ -138,7 +138,9 @@ final class CertificateSigner implements AutoCloseable {
         }
         RootCertificateAuthority signer = authority(cluster.getRootCa());
         if (signer == null) {
-            LOG.warn("node {} waits for its certificate: the cluster has no key to sign with", nodeId);
+            LOG.warn(
+                    "ca: certificate request stays pending because the cluster has no CA signing key node.id={}",
+                    nodeId);
             return;
         }
         Certificate.Builder certificate = node.getCertificate().toBuilder().setRole(node.getRole());
@@ -154,7 +156,7 @@ final class CertificateSigner implements AutoCloseable {
                     .setCertificate(chain)
                     .setStatus(IssuanceStatus.newBuilder().setState(IssuanceStatus.State.ISSUED));
         } catch (CredentialException e) {
-            LOG.warn("node {} gets no certificate: {}", nodeId, e.getMessage());
+            LOG.warn("ca: failed to issue certificate node.id={}: {}", nodeId, e.getMessage());
             certificate.setStatus(IssuanceStatus.newBuilder()
                     .setState(IssuanceStatus.State.FAILED)
                     .setErr(String.valueOf(e.getMessage())));
@@ -167,13 +169,13 @@ final class CertificateSigner implements AutoCloseable {
                         .build())
                 .whenComplete((executed, failure) -> {
                     if (failure != null) {
-                        // The request stands in the state: whoever leads next finds it there.
-                        LOG.warn("the certificate of node {} could not be stored: {}", nodeId, failure.toString());
+                        // The request stays in the store, where the next leader finds it.
+                        LOG.warn("ca: failed to store certificate node.id={}: {}", nodeId, Causes.message(failure));
                     }
                 });
     }
 
-    /** Returns what signs for a root, or null when the cluster has no key for it that can be read. */
+    /** Returns the signing CA for a root, or null if the cluster has no readable key for it. */
     private @Nullable RootCertificateAuthority authority(RootCA root) {
         if (root.equals(authorityOf)) {
             return authority;
@@ -193,7 +195,7 @@ final class CertificateSigner implements AutoCloseable {
             authorityOf = root;
             return made;
         } catch (CredentialException e) {
-            LOG.error("the cluster's root cannot be used to sign: {}", e.getMessage());
+            LOG.error("ca: failed to load the root CA for signing: {}", e.getMessage());
             return null;
         }
     }
@@ -203,7 +205,7 @@ final class CertificateSigner implements AutoCloseable {
         worker.shutdownNow();
         try {
             if (!worker.awaitTermination(5, TimeUnit.SECONDS)) {
-                LOG.warn("the signer of certificates does not end");
+                LOG.warn("ca: timed out waiting for the certificate signer to stop");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

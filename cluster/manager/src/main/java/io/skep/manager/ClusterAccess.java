@@ -16,18 +16,18 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The cluster as any manager offers it to its API: linearizable reads here, writes wherever the leader is. Methods
- * block the calling (virtual) thread, wait for a new leader for a bounded time, and may be called by many threads.
+ * The API's interface to the cluster, available on every manager: linearizable local reads, and writes forwarded to the
+ * leader. Methods block the calling (virtual) thread and wait a bounded time for a new leader. Thread-safe.
  */
 public interface ClusterAccess {
     /**
-     * Returns a state that holds every write acknowledged, by any manager, before the call.
+     * Returns a state that contains every write acknowledged by any manager before the call.
      *
-     * @throws CommandException UNAVAILABLE with the text about the missing leader when no majority answers in time
+     * @throws CommandException UNAVAILABLE, with the "no leader" message, if no quorum responds in time
      */
     ClusterState read();
 
-    /** Returns the newest state that this manager has, for callers that need no more. */
+    /** Returns this manager's latest state, which may be stale. */
     ClusterState local();
 
     /**
@@ -37,10 +37,10 @@ public interface ClusterAccess {
      */
     CommandResult execute(Command command);
 
-    /** Returns the managers of the quorum and what the leader knows of them. */
+    /** Returns the Raft members and their reachability as seen by the leader. */
     List<Member> members();
 
-    /** Calls the watcher for each commit on this manager, in order; it must hand work on at once. */
+    /** Calls the watcher for each commit on this manager, in order. The watcher must not block. */
     AutoCloseable watch(Consumer<Commit> watcher);
 
     /**
@@ -56,11 +56,11 @@ public interface ClusterAccess {
             Consumer<String> onEnd);
 
     /**
-     * Calls the API for containers of a node. It has fetched the call when this returns.
+     * Calls a node's container API. Returns once the node has accepted the call.
      *
-     * @param first names the node and the request
-     * @return the call, which the caller cancels at its end
-     * @throws CommandException NOT_FOUND when the node listens to no manager: stock engines do not
+     * @param first identifies the node and the request
+     * @return the call, which the caller must cancel when done
+     * @throws CommandException NOT_FOUND if the node listens for calls on no manager, as with a Docker Engine
      */
     BlockingClientCall<NodeRequest, NodeAnswer> callNode(NodeRequest first) throws InterruptedException;
 }

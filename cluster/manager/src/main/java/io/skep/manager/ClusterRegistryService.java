@@ -5,7 +5,7 @@ import io.skep.wire.ClusterRegistryGrpc;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
 
-/** Brings what other nodes ask of the cluster's registry to this manager's own node, and says there who asks. */
+/** Relays cluster registry requests from other nodes to this manager's own node, adding the caller's node ID. */
 final class ClusterRegistryService extends ClusterRegistryGrpc.ClusterRegistryImplBase {
     private final NodeCallRelayService relay;
     private final String selfId;

@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -39,16 +38,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes commands to whoever leads.
+ * Routes commands to the current leader.
  *
- * <p>A command goes to the leader that this manager knows of. When the answer does not come because the leader changed,
- * its connection broke or it does not lead any more, the same command goes, under the same request id, to the next
- * leader, for {@link #PATIENCE} in all. Reads wait for a leader as long. Nothing here blocks: a call is an object that
- * goes through attempts and pauses, woken by their outcomes, by leadership that moves, or by the timer.
+ * <p>If there is no response because leadership changed or the connection failed, the command is resent to the next
+ * leader with the same request ID, for a total of {@link #PATIENCE}. Reads wait equally long for a leader. Nothing
+ * blocks: each call is a state machine of attempts and delays, driven by responses, leadership changes and a timer.
  *
- * <p>A call is guarded by its own lock, the set of open calls by the router's; neither is held while an attempt is made
- * or an answer given. As all calls have the same patience, the oldest is the next to expire, and one timer serves them
- * all. How many calls are open is bounded by those who make them: each holds its caller's answer back.
+ * <p>Each call has its own lock, and the router's lock guards the set of open calls; neither is held during an attempt
+ * or while completing a future. All calls have the same timeout, so the oldest expires first and one timer serves them
+ * all. The number of open calls is bounded by the callers, each of which waits for its response.
  */
 final class CommandRouter implements LeadershipListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CommandRouter.class);
@@ -90,7 +88,7 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
      */
     CompletableFuture<Executed> execute(Command command) {
         if (command.getRequestId().isEmpty()) {
-            throw new IllegalArgumentException("a command needs a request id");
+            throw new IllegalArgumentException("command has no request ID");
         }
         return begin(new Execution(command));
     }
@@ -122,7 +120,7 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
         try {
             var _ = executor.schedule(this::sweep, deadline - ticker.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopping: open calls end anyway");
+            LOG.debug("command router: stopping, timeout check not scheduled");
         }
     }
 
@@ -153,18 +151,18 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
         }
     }
 
-    /** One call on its way. */
+    /** One command or read in progress. */
     private abstract class Call<T> {
         final CompletableFuture<T> answer = new CompletableFuture<>();
         final long deadline = ticker.nanoTime() + PATIENCE.toNanos();
 
-        /** The attempt that counts; outcomes of others come too late. */
+        /** The number of the current attempt. Results of earlier attempts are ignored. */
         private int attempts;
 
-        /** Who led, as far as was known, when it began. */
+        /** The known leadership when the attempt started. */
         private Leadership seen = consensus.leadership();
 
-        /** What is waited for at present; cancelled when the call ends before. */
+        /** The awaited future; cancelled if the call ends first. */
         private @Nullable CompletableFuture<?> underway;
 
         private boolean pausing;
@@ -193,7 +191,7 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
             }
             CompletableFuture<T> outcome;
             try {
-                // What was asked is done even if the call that asked for it is cancelled.
+                // The command runs even if the RPC that requested it is cancelled.
                 outcome = Context.ROOT.call(() -> attempt(now));
             } catch (Exception e) {
                 outcome = CompletableFuture.failedFuture(e);
@@ -221,13 +219,13 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
             switch (outcome.state()) {
                 case SUCCESS -> land(outcome.resultNow());
                 case FAILED -> {
-                    Throwable failure = cause(outcome.exceptionNow());
+                    Throwable failure = Causes.unwrap(outcome.exceptionNow());
                     if (failure instanceof CommandException refusal) {
                         fail(refusal);
                         return;
                     }
                     if (!(failure instanceof NotLeaderException)) {
-                        LOG.debug("a call got no answer and is made again: {}", failure.toString());
+                        LOG.debug("command router: request failed, retrying: {}", failure.toString());
                     }
                     pause(number, failure instanceof BusyException);
                 }
@@ -250,7 +248,7 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
             }
         }
 
-        /** Waits for another leader, or a moment when the one that is known did not take the call. */
+        /** Waits for a new leader, or briefly if the known leader did not accept the call. */
         private void pause(int number, boolean nowBusy) {
             boolean changed;
             boolean known;
@@ -295,7 +293,7 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
             CompletableFuture<?> abandoned = null;
             int number;
             synchronized (this) {
-                // An old leader that was cut off will not answer, and nobody says so: the next one is asked at once.
+                // A partitioned old leader never responds, so retry with the new one immediately.
                 if (!pausing && !landed && isRemote(seen) && !Objects.equals(seen.leaderId(), next.leaderId())) {
                     abandoned = underway;
                     underway = null;
@@ -317,7 +315,7 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
             fail(
                     busy
                             ? new CommandException(
-                                    Code.RESOURCE_EXHAUSTED, "the leader is busy: too many requests wait")
+                                    Code.RESOURCE_EXHAUSTED, "the leader is busy: too many pending requests")
                             : noLeader());
         }
 
@@ -373,7 +371,7 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
                     }
                 }
             }
-            return CompletableFuture.failedFuture(new NotLeaderException("no leader is known"));
+            return CompletableFuture.failedFuture(new NotLeaderException("no known leader"));
         }
 
         @Override
@@ -441,12 +439,6 @@ final class CommandRouter implements LeadershipListener, AutoCloseable {
             }
         });
         return answer;
-    }
-
-    /** Returns what made a future fail, without the wrapping that futures put around it on their way. */
-    static Throwable cause(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
-        return cause == null ? failure : cause;
     }
 
     static CommandException noLeader() {

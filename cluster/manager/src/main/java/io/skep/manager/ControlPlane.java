@@ -22,15 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A manager without its sockets, files and keys: what it serves, how it takes commands to the leader, and what it
- * decides while it leads.
+ * A manager without sockets, files or keys: its gRPC services, command routing and leader logic.
  *
- * <p>All that it needs from outside comes through {@link ManagerPorts}. Nothing in here waits, makes a thread, reads a
- * clock or a random source of its own: what is to be done later is given to the executors, and what takes time is a
- * future. So the same classes run on many threads in a {@link Manager}, and in one thread under virtual time where the
- * whole cluster is simulated.
+ * <p>All external dependencies come from {@link ManagerPorts}. Nothing here blocks, starts a thread, or uses its own
+ * clock or random source: deferred work goes to the executors, and slow operations return futures. The same classes
+ * therefore run multi-threaded in a {@link Manager} and single-threaded under virtual time in the simulation.
  *
- * <p>Who calls a service is told by the attribute {@link Caller#ATTRIBUTE} of the call.
+ * <p>Services identify the caller by the call attribute {@link Caller#ATTRIBUTE}.
  */
 public final class ControlPlane implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
@@ -53,10 +51,10 @@ public final class ControlPlane implements AutoCloseable {
     private final List<ServerServiceDefinition> services;
 
     /**
-     * Makes a manager that does nothing before it is started.
+     * Creates a control plane that is idle until started.
      *
      * @param clusterId the cluster whose certificates it trusts
-     * @param address host:port at which nodes and other managers reach it
+     * @param address the host:port advertised to nodes and other managers
      */
     public ControlPlane(ManagerPorts ports, String clusterId, String address) {
         this.ports = ports;
@@ -101,8 +99,9 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /**
-     * No leader hears of the sessions held here, so their nodes count as lost: they do better with another manager.
-     * This one may have been taken out, and even in again, while it was cut off, and nobody tells it then.
+     * Closes all sessions, because the leader no longer hears of them and their nodes are better served by another
+     * manager. Also requests membership again: this manager may have been removed, and even re-added, while it was
+     * partitioned, and would not be notified.
      */
     private void unheard() {
         dispatcher.endSessions();
@@ -118,22 +117,22 @@ public final class ControlPlane implements AutoCloseable {
         return duplicates.conditions();
     }
 
-    /** Returns who waits for nodes to change. */
+    /** Returns the watch for node changes. */
     NodeWatch nodes() {
         return nodes;
     }
 
-    /** Lets only those call a service who may. */
+    /** Wraps a service with authorization. */
     ServerServiceDefinition guarded(BindableService service) {
         return ServerInterceptors.intercept(service, authorization);
     }
 
-    /** Returns what it serves, each service behind its check of the caller. */
+    /** Returns the gRPC services, each wrapped with authorization. */
     public List<ServerServiceDefinition> services() {
         return services;
     }
 
-    /** Begins to take part in the cluster. */
+    /** Starts participating in the cluster. */
     public void start(Start start) {
         ports.store().watch(this::committed);
         ports.consensus().onLeadership(changed -> leadershipChanged());
@@ -143,10 +142,10 @@ public final class ControlPlane implements AutoCloseable {
         participation.start(start);
     }
 
-    /** Passes on what is true now: the word of a change may come late, beside the one from the start. */
+    /** Reads the current leadership, because a change notification may race with the initial call. */
     private synchronized void leadershipChanged() {
         Leadership leadership = ports.consensus().leadership();
-        LOG.debug("leadership: {}", leadership);
+        LOG.debug("manager: leadership changed: {}", leadership);
         runtime.leadershipChanged(leadership);
         router.leadershipChanged(leadership);
         participation.leadershipChanged(leadership);
@@ -161,7 +160,7 @@ public final class ControlPlane implements AutoCloseable {
         logs.committed(commit);
     }
 
-    /** Completes when it takes part; fails with {@link CommandException} when the cluster does not take it. */
+    /** Completes when this manager has joined; fails with {@link CommandException} if the cluster rejects it. */
     public CompletableFuture<Void> ready() {
         return participation.ready();
     }
@@ -213,7 +212,7 @@ public final class ControlPlane implements AutoCloseable {
             Consumer<String> onEnd) {
         if (selector.equals(LogSelector.getDefaultInstance())) {
             return CompletableFuture.failedFuture(new CommandException(
-                    CommandException.Code.INVALID_ARGUMENT, "name a service, a task or a node whose logs are wanted"));
+                    CommandException.Code.INVALID_ARGUMENT, "invalid log selector: specify a service, task or node"));
         }
         SubscriptionMessage subscription = SubscriptionMessage.newBuilder()
                 .setId(ports.ids().nextId())
@@ -223,7 +222,7 @@ public final class ControlPlane implements AutoCloseable {
         return router.read().thenApply(state -> LogReader.start(subscription, state, logs, ports, onMessage, onEnd));
     }
 
-    /** Ends all sessions and calls; the log, the executors and the connections are for their owner to end. */
+    /** Closes all sessions and calls. The owner closes the log, the executors and the connections. */
     @Override
     public void close() {
         participation.close();

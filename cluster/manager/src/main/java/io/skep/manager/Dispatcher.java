@@ -31,21 +31,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sessions that nodes hold with this manager, which need not lead.
+ * Manages the sessions of the nodes connected to this manager, which need not be the leader.
  *
- * <p>Sessions are found by node, so a commit costs only the sessions whose node or tasks it changed. What becomes of a
- * node is the leader's affair: it hears from the {@link SessionReports} of all managers who is alive and who was lost.
+ * <p>Sessions are indexed by node, so a commit touches only the sessions whose node or tasks changed. The leader
+ * decides each node's state from the live and lost nodes that every manager's {@link SessionReports} sends.
  *
- * <p>A node is lost when nothing is heard of it for {@link #SILENCE_MAX}. The kernel's probes of its {@link Link} tell
- * that, so a machine without power, a cut cable and a daemon that was killed are noticed within that time, and a node
- * that is back before, on the same connection or a new one, was never away. Heartbeats only find the daemon that hangs
- * while its kernel answers; they come at a third of the rate then or less, as each costs a call. Where there is no
- * link, heartbeats are all there is, and come and end a session as with Docker.
+ * <p>A node is lost when it has been unreachable for {@link #SILENCE_MAX}. TCP keepalive probes ({@link Link}) detect a
+ * power loss, a network failure or a killed daemon within that time. A node that returns earlier, on the same or a new
+ * connection, is unaffected. Heartbeats are then only needed to detect a hung daemon on a live host, and since each
+ * costs an RPC they are sent at a third of the rate or less. On connections without TCP monitoring, heartbeats work as
+ * in Docker.
  *
- * <p>A lone manager that hears none of several nodes any more is itself cut off, as likely as not: it waits for the
- * heartbeats too before it moves all there is.
+ * <p>If a single manager loses contact with all of several nodes, it may well be the isolated one. It then also waits
+ * for the heartbeat timeouts before all tasks are rescheduled.
  *
- * <p>One timer serves all sessions. It is due when the first of them has to be looked at, and each look moves that on.
+ * <p>One timer serves all sessions. It fires when the earliest session needs checking, and is rescheduled by each
+ * check.
  */
 final class Dispatcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
@@ -53,32 +54,29 @@ final class Dispatcher implements AutoCloseable {
     private static final int JITTER_MILLIS = 500;
     private static final int GRACE_PERIODS = 3;
 
-    /** For a node with a link: how many periods pass from one heartbeat to the next, at least. */
+    /** The minimum number of periods between heartbeats on a monitored connection. */
     private static final int LINKED_PERIODS = 3;
 
-    /** How many heartbeats nodes with links are to send in a second, all together: they come more rarely from many. */
+    /** The target heartbeat rate of all monitored nodes together. Larger clusters get a longer period. */
     private static final int LINKED_HEARTBEATS_PER_SECOND = 20;
 
     private static final int LINKED_PERIOD_SECONDS_MAX = 120;
 
     /**
-     * For a node with a link: how late a heartbeat may be. After an interruption it may come as late again as that was
-     * long, when it was on its way.
+     * How late a heartbeat may be on a monitored connection. TCP backoff can delay a heartbeat that was in flight
+     * during an outage by the length of that outage again.
      */
     private static final Duration LATENESS_MAX = Duration.ofSeconds(10);
 
-    /**
-     * How long nothing may be heard of a node. An interruption of three seconds is within that, with a second until the
-     * next probe.
-     */
+    /** How long a node may be unreachable. Covers a three-second outage plus one second until the next probe. */
     static final Duration SILENCE_MAX = Duration.ofMillis(4200);
 
-    /** How long before that a silent node is probed again and again, not only once a second. */
+    /** How long before the timeout an unresponsive node is probed more often than once a second. */
     private static final long SUSPICION_NANOS = 1_000_000_000L;
 
     private static final long SUSPICION_LOOK_NANOS = 200_000_000L;
 
-    /** A timer that is that late stood still with the whole manager, which heard nobody meanwhile. */
+    /** A timer this late means that the whole manager was stalled and could not hear any node. */
     private static final long STALL_NANOS = 1_000_000_000L;
 
     private static final Duration REGISTRATION_INTERVAL = Duration.ofSeconds(8);
@@ -105,16 +103,16 @@ final class Dispatcher implements AutoCloseable {
     private final ConcurrentHashMap<String, Entry> byNode = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
-    // Under the lock of this object: when sessions are looked through for those that ended.
+    // Guarded by this: the timer of the next check for expired sessions.
     private volatile @Nullable ScheduledFuture<?> sweep;
     private volatile long sweepNanos;
     private boolean stalledBefore;
 
     /**
-     * Makes a dispatcher.
+     * Creates a dispatcher.
      *
-     * @param managers what nodes are told about where managers are
-     * @param lost hears of each node whose heartbeats stayed away
+     * @param managers supplies the manager list for nodes
+     * @param lost called for each node whose session expires
      */
     Dispatcher(ManagerPorts ports, Supplier<List<WeightedPeer>> managers, Consumer<String> lost) {
         this.ports = ports;
@@ -132,9 +130,9 @@ final class Dispatcher implements AutoCloseable {
     }
 
     /**
-     * Refuses a node that registers anew too often.
+     * Rejects a node that registers too often.
      *
-     * @param sessionId the session that the node would resume
+     * @param sessionId the session that the node wants to resume
      */
     void admit(String nodeId, String sessionId) {
         requireOpen();
@@ -155,9 +153,9 @@ final class Dispatcher implements AutoCloseable {
     }
 
     /**
-     * Returns the session of a node that has registered: the one it resumes, if that is still valid, or a new one.
+     * Returns the session that a registered node resumes, if it is still valid, or a new one.
      *
-     * @param link the connection that it registered over, if more is known of it than that
+     * @param link the liveness of the node's connection, or null if it is not monitored
      */
     NodeSession open(String nodeId, String sessionId, @Nullable Link link) {
         requireOpen();
@@ -204,7 +202,7 @@ final class Dispatcher implements AutoCloseable {
         return known.session;
     }
 
-    /** Prolongs a session and returns after what time the next heartbeat should come. */
+    /** Extends a session and returns the period until the next heartbeat. */
     Duration heartbeat(NodeSession session) {
         Duration period = period(session).plusMillis((long) ids.nextInt(2 * JITTER_MILLIS + 1) - JITTER_MILLIS);
         if (period.isNegative() || period.isZero()) {
@@ -243,8 +241,8 @@ final class Dispatcher implements AutoCloseable {
     }
 
     /**
-     * Lets a longer period count at once: who asks for patience is about to need it. A shorter one counts for each node
-     * from its next heartbeat on, as it was told when to send that.
+     * Applies a longer heartbeat period immediately, since whoever raised it expects an outage. A shorter period
+     * applies to each node from its next heartbeat, whose time it has already been given.
      */
     private void grantPatience(Event<Cluster> cluster) {
         if (cluster.before() == null
@@ -298,12 +296,12 @@ final class Dispatcher implements AutoCloseable {
                         : period.toNanos() + patienceNanos(LATENESS_MAX));
     }
 
-    /** Returns how long nothing may be heard of a machine before its node is lost. */
+    /** Returns how long a host may be unreachable before its node is lost. */
     Duration silenceMax() {
         return Duration.ofNanos(patienceNanos(SILENCE_MAX));
     }
 
-    /** Returns a time as the cluster's settings have it: a longer period of heartbeats asks for more patience. */
+    /** Scales a timeout up if the cluster's heartbeat period is longer than the default. */
     private long patienceNanos(Duration byDefault) {
         double longer = (double) heartbeatPeriod().toNanos() / DEFAULT_PERIOD.toNanos();
         return (long) (byDefault.toNanos() * Math.max(1, longer));
@@ -320,17 +318,17 @@ final class Dispatcher implements AutoCloseable {
             sweep = ports.executor().schedule(this::sweep, deadline - ticker.nanoTime(), TimeUnit.NANOSECONDS);
             sweepNanos = deadline;
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopping: sessions end anyway");
+            LOG.debug("dispatcher: stopping, session check not scheduled");
         }
     }
 
-    /** Ends the sessions whose nodes are lost, and comes again when the next one has to be looked at. */
+    /** Closes the sessions of lost nodes and schedules the next check. */
     private void sweep() {
         long now = ticker.nanoTime();
         boolean stalled;
         synchronized (this) {
             sweep = null;
-            // Only once in a row: a manager that is always late has to judge all the same.
+            // Not twice in a row: a manager that is always late must still detect failures.
             stalled = !stalledBefore && now - sweepNanos > STALL_NANOS;
             stalledBefore = stalled;
         }
@@ -345,7 +343,10 @@ final class Dispatcher implements AutoCloseable {
                 more = true;
             } else if (byNode.remove(each.getKey(), each.getValue())) {
                 boolean silent = session.deadlineNanos() - now > 0;
-                LOG.info("node {} {}", session.nodeId(), silent ? "is silent" : "sent no heartbeat in time");
+                LOG.info(
+                        "dispatcher: session expired node.id={}: {}",
+                        session.nodeId(),
+                        silent ? "node is unreachable" : "heartbeat timeout");
                 lost.accept(session.nodeId());
                 session.close(mustDisconnect());
             }
@@ -355,7 +356,7 @@ final class Dispatcher implements AutoCloseable {
         }
     }
 
-    /** Looks at all links, and returns whether all are silent so that the fault is likely to be on this side. */
+    /** Samples all connections; returns whether all are unresponsive, which suggests that this manager is isolated. */
     private boolean hearsNobody() {
         long suspicious = patienceNanos(SILENCE_MAX) - SUSPICION_NANOS;
         int links = 0;
@@ -368,11 +369,11 @@ final class Dispatcher implements AutoCloseable {
                 heard |= entry.session.silentNanos() < suspicious || !link.isOpen();
             }
         }
-        // Among several managers, one that is cut off is not heard by the leader, and does not lead.
+        // With several managers, an isolated one neither reaches the leader nor leads.
         return !heard && links > 1 && ports.consensus().members().size() == 1;
     }
 
-    /** Returns when a session has to be looked at again; not after now when its node is lost. */
+    /** Returns when a session must be checked next; no later than now if its node is lost. */
     private long due(NodeSession session, long now, boolean cutOff) {
         long deadline = session.deadlineNanos();
         if (session.link() == null) {
@@ -491,7 +492,7 @@ final class Dispatcher implements AutoCloseable {
         return cluster.getRootCa().getCaCert();
     }
 
-    /** Every node is told the managers anew. */
+    /** Sends the manager list to every node. */
     void managersChanged() {
         byNode.values().forEach(entry -> entry.session.touch());
     }
@@ -510,7 +511,7 @@ final class Dispatcher implements AutoCloseable {
         return Status.ABORTED.withDescription("node must disconnect");
     }
 
-    /** Ends all sessions; their nodes go to other managers, of which they are told the newest addresses. */
+    /** Closes all sessions, after sending each node the current manager addresses. */
     @Override
     public void close() {
         closed = true;

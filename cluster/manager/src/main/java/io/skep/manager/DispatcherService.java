@@ -24,8 +24,8 @@ import io.skep.wire.UpdateTaskStatusResponse;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The RPCs of the dispatcher. Deprecated ones and those for volumes answer UNIMPLEMENTED; {@link HeartbeatCalls} takes
- * the heartbeats.
+ * The Dispatcher gRPC service. Deprecated RPCs and volume RPCs return UNIMPLEMENTED; {@link HeartbeatCalls} handles
+ * heartbeats.
  */
 final class DispatcherService extends DispatcherGrpc.DispatcherImplBase {
     private final String managerId;

@@ -20,14 +20,14 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Rejects a second host that uses the certificate of a connected node, as after cloning an SD card.
+ * Rejects a second host that uses the certificate of a connected node, for example after an SD card was cloned.
  *
- * <p>When a node registers from another address than before, all managers are asked about its old session. If the node
- * resumes that session it is the same process, and if the old connection stays silent or has ended the node has moved.
- * If the old connection answers, there are two hosts. This needs nothing from the node, so it holds for Docker Engines
- * too. Managers of releases without this check count as holding no session.
+ * <p>When a node registers from a new address, all managers are queried about its old session. If the node resumes that
+ * session, it is the same process. If the old connection is closed or unresponsive, the node has moved. If the old
+ * connection is alive, there are two hosts. This needs no support from the node, so it also works for Docker Engines.
+ * Managers of releases without this check count as having no session.
  *
- * <p>Thread-safe. Remembers one rejected address per node, for {@link #REMEMBERED} after its last attempt.
+ * <p>Thread-safe. Retains one rejected address per node, for {@link #REMEMBERED} after its last attempt.
  */
 final class DuplicateNodes extends SessionsGrpc.SessionsImplBase {
     private static final ProbeSessionResponse ABSENT = ProbeSessionResponse.getDefaultInstance();
@@ -110,8 +110,8 @@ final class DuplicateNodes extends SessionsGrpc.SessionsImplBase {
                 && node.getStatus().getState() != NodeStatus.State.DOWN
                 && !node.getId().equals(ports.consensus().selfId())) {
             throw Status.UNAVAILABLE
-                    .withDescription("the manager has just started, and waits briefly for node " + node.getId()
-                            + " to return from its former address "
+                    .withDescription("the manager has just started and is briefly waiting for node " + node.getId()
+                            + " to reconnect from its previous address "
                             + node.getStatus().getAddr())
                     .asRuntimeException();
         }
@@ -131,7 +131,7 @@ final class DuplicateNodes extends SessionsGrpc.SessionsImplBase {
                 NodeCondition.Type.DUPLICATE_IDENTITY,
                 nodeId,
                 rejection.message(),
-                "on the copy, leave the swarm and join again as a new node:\ndocker swarm leave --force")));
+                "on the cloned host, leave the swarm and join again as a new node:\ndocker swarm leave --force")));
         return conditions;
     }
 

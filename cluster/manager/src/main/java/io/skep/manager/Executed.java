@@ -3,9 +3,9 @@ package io.skep.manager;
 import io.skep.wire.CommandResult;
 
 /**
- * What a command led to.
+ * The result of a committed command.
  *
- * @param result what the caller gets
- * @param version version of the state that holds the effect
+ * @param result the response for the caller
+ * @param version the state version that contains the command's effect
  */
 public record Executed(CommandResult result, long version) {}

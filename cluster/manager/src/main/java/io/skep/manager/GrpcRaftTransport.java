@@ -21,15 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries Raft messages over streams between managers, on the port that serves nodes as well.
+ * Transports Raft messages between managers over gRPC streams, on the same port that serves nodes.
  *
- * <p>A stream carries messages both ways, so whichever of two managers calls first serves both; a manager whose address
- * the others do not know yet reaches them all the same. When the last stream with a peer breaks, the receiver is told
- * at once. A stream that cannot be opened is tried again with the next message, but not before a pause that grows to
- * {@value #PAUSE_MAX_MILLIS} ms.
+ * <p>Streams are bidirectional, so the first manager to connect serves both directions, and a manager whose address the
+ * others do not know yet can still talk to them. The receiver is notified immediately when the last stream to a peer
+ * breaks. A failed connection is retried with the next message, after a backoff of up to {@value #PAUSE_MAX_MILLIS} ms.
  *
- * <p>What a peer does not take is queued up to {@value #QUEUE_BYTES_MAX} bytes, or one message of any size; further
- * messages are dropped, which Raft stands. Messages above the size that a call may have travel in parts.
+ * <p>Messages for a slow peer are queued up to {@value #QUEUE_BYTES_MAX} bytes, or one message of any size. Further
+ * messages are dropped, which Raft tolerates. Messages above the gRPC size limit are split into parts.
  */
 final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTransport {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcRaftTransport.class);
@@ -84,7 +83,7 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
         return stream.inbound();
     }
 
-    /** One other manager and the streams with it. */
+    /** Another manager and the streams to it. */
     private final class Peer {
         private final String nodeId;
         private @Nullable Stream ours;
@@ -120,7 +119,7 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
         }
 
         private @Nullable Stream dial() {
-            // Until it is known to work, this is the latest time of the next try.
+            // Schedule the retry now, in case the connection fails.
             pauseThenRetry();
             Dialled dialled = new Dialled(this);
             try {
@@ -128,7 +127,7 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
                         .withExecutor(Runnable::run)
                         .exchange(dialled);
             } catch (RuntimeException e) {
-                LOG.debug("manager {} cannot be called: {}", nodeId, e.toString());
+                LOG.debug("raft: failed to open stream to peer node.id={}: {}", nodeId, e.toString());
                 return null;
             }
             // A call that cannot be made may have ended already, on this very thread.
@@ -171,7 +170,7 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
                 theirs = theirs == stream ? null : theirs;
                 last = ours == null && theirs == null && stream.worked;
             }
-            LOG.debug("the connection with manager {} ended: {}", nodeId, reason);
+            LOG.debug("raft: stream closed node.id={}: {}", nodeId, reason);
             Receiver to = receiver;
             if (last && to != null && !stopped) {
                 to.disconnected(nodeId);
@@ -190,7 +189,7 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
         }
     }
 
-    /** A stream that this manager opens. */
+    /** The client side of a stream opened by this manager. */
     private static final class Dialled implements ClientResponseObserver<RaftMessage, RaftMessage> {
         private final Peer peer;
         private @Nullable Stream stream;
@@ -230,7 +229,7 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
         }
     }
 
-    /** One stream with a peer, whoever opened it. */
+    /** One stream to a peer, opened by either side. */
     private static final class Stream {
         private final Peer peer;
         private final CallStreamObserver<RaftMessage> out;
@@ -281,7 +280,7 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
                 } catch (RuntimeException e) {
                     // The call is over; its end is reported to the other observer.
                     ended = true;
-                    LOG.debug("manager {} takes no more messages: {}", peer.nodeId, e.toString());
+                    LOG.debug("raft: failed to send message node.id={}: {}", peer.nodeId, e.toString());
                 }
             }
         }
@@ -294,7 +293,7 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
             try {
                 out.onCompleted();
             } catch (RuntimeException e) {
-                LOG.debug("the stream with manager {} was over already: {}", peer.nodeId, e.toString());
+                LOG.debug("raft: stream was already closed node.id={}: {}", peer.nodeId, e.toString());
             }
         }
 
@@ -326,7 +325,7 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
             parts = joined;
             try {
                 if (joined.size() + part.getData().size() > MESSAGE_BYTES_MAX) {
-                    throw new IOException("a message of more than " + MESSAGE_BYTES_MAX + " bytes");
+                    throw new IOException("message exceeds " + MESSAGE_BYTES_MAX + " bytes");
                 }
                 part.getData().writeTo(joined);
                 if (!part.getLast()) {
@@ -335,9 +334,9 @@ final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTrans
                 parts = null;
                 return RaftMessage.parseFrom(joined.toByteArray());
             } catch (InvalidProtocolBufferException e) {
-                LOG.warn("manager {} sent parts that make no message", peer.nodeId, e);
+                LOG.warn("raft: failed to parse reassembled message node.id={}", peer.nodeId, e);
             } catch (IOException e) {
-                LOG.warn("manager {} sent {}", peer.nodeId, e.getMessage());
+                LOG.warn("raft: dropping message from peer node.id={}: {}", peer.nodeId, e.getMessage());
                 parts = null;
             }
             return null;

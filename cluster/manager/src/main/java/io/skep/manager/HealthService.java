@@ -7,7 +7,7 @@ import io.skep.wire.HealthCheckResponse.ServingStatus;
 import io.skep.wire.HealthGrpc;
 import java.util.function.BooleanSupplier;
 
-/** Says whether this manager serves: the whole of it, or its part in the consensus. */
+/** The Health gRPC service: reports whether the manager, or its Raft member, is serving. */
 final class HealthService extends HealthGrpc.HealthImplBase {
     private final BooleanSupplier knowsLeader;
 

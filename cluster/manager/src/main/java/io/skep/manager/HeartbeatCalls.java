@@ -11,10 +11,10 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the heartbeats of nodes, which are nearly all that an idle manager of many nodes does.
+ * Handles node heartbeats, which are nearly all the work of an idle manager in a large cluster.
  *
- * <p>The answer is known when the request is there, so this does without what the generated code of a method has for
- * answers that come later: no observer, no context of the call, no second look at who calls.
+ * <p>The response is available immediately, so this bypasses the generated asynchronous stub: no observer, no call
+ * context and no second caller lookup.
  */
 final class HeartbeatCalls implements ServerCallHandler<HeartbeatRequest, HeartbeatResponse> {
     private final Dispatcher dispatcher;
@@ -26,7 +26,7 @@ final class HeartbeatCalls implements ServerCallHandler<HeartbeatRequest, Heartb
     @Override
     public ServerCall.Listener<HeartbeatRequest> startCall(
             ServerCall<HeartbeatRequest, HeartbeatResponse> call, Metadata headers) {
-        // One more than there may be, so that another is noticed.
+        // Request one more than is allowed, to detect an extra message.
         call.request(2);
         return new ServerCall.Listener<>() {
             private @Nullable HeartbeatRequest request;
@@ -35,7 +35,7 @@ final class HeartbeatCalls implements ServerCallHandler<HeartbeatRequest, Heartb
             @Override
             public void onMessage(HeartbeatRequest message) {
                 if (request != null) {
-                    end(Status.INTERNAL.withDescription("a heartbeat has one request, and this one has two"));
+                    end(Status.INTERNAL.withDescription("invalid heartbeat: expected one request message, got two"));
                 }
                 request = message;
             }
@@ -46,7 +46,7 @@ final class HeartbeatCalls implements ServerCallHandler<HeartbeatRequest, Heartb
                     return;
                 }
                 if (request == null) {
-                    end(Status.INTERNAL.withDescription("a heartbeat has one request, and this one has none"));
+                    end(Status.INTERNAL.withDescription("invalid heartbeat: expected one request message, got none"));
                     return;
                 }
                 HeartbeatResponse response;

@@ -47,15 +47,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings parts of images from the nodes that have them to those that ask.
+ * Relays image blobs from the nodes that have them to the nodes that pull them.
  *
- * <p>Which nodes have an image is asked of all of them at once, at most {@value #NODES_MAX}, and known for some
- * seconds. Bytes pass through here as fast as the asking node takes them. A worker gets the images of its own tasks
- * only. A part that was fetched with registry credentials goes only to a pull with the same credentials.
+ * <p>Up to {@value #NODES_MAX} nodes are queried in parallel for an image, and the result is cached for a few seconds.
+ * Data is streamed at the pace of the requesting node. A worker may pull only the images of its own tasks. A blob that
+ * was fetched with registry credentials is served only to a pull with the same credentials.
  *
- * <p>Parts are verified by their digests, so any node may send them. A tag is not: whoever answers for it decides what
- * runs. Managers come first; a worker counts only if no manager has the tag and, with access control enabled, only if
- * it has the label that lets it push.
+ * <p>Blobs are verified by digest, so any node may serve them. Tags cannot be verified, and the node that resolves one
+ * decides which code runs. Managers therefore take precedence. A worker's tag is used only if no manager has it and,
+ * with access control enabled, only if the worker has the label that permits pushing.
  */
 final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(ImageCarrier.class);
@@ -78,13 +78,13 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
     };
 
     /**
-     * The nodes that have something of an image.
+     * The nodes that have at least one blob of an image.
      *
-     * @param allManagers whether every manager answered in time
+     * @param allManagers whether every manager responded in time
      */
     private record Holders(List<String> nodeIds, boolean allManagers, long sinceNanos) {}
 
-    /** A node's answer that has begun. */
+    /** A node's response, of which the headers have arrived. */
     private record Answer(BlockingClientCall<NodeRequest, NodeAnswer> call, NodeAnswer head) {
         String header(String name) {
             return head.getHeadersList().stream()
@@ -98,13 +98,13 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
             return Instant.ofEpochMilli(Long.parseLong(header("Skep-Named-At")));
         }
 
-        /** Returns the fingerprint of the credentials that the part needs; empty for none. */
+        /** Returns the fingerprint of the credentials that the blob requires; empty for none. */
         String credentials() {
             return header("Skep-Credentials");
         }
 
         void end() {
-            call.cancel("it is not needed any more", null);
+            call.cancel("response no longer needed", null);
         }
     }
 
@@ -121,7 +121,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         Reader reader = new Reader((ServerCallStreamObserver<ImagePart>) response);
         if (!mayHave(caller, request.getImage())) {
             response.onError(Status.PERMISSION_DENIED
-                    .withDescription("no task on this node has the image " + request.getImage())
+                    .withDescription("no task on this node uses image " + request.getImage())
                     .asRuntimeException());
             return;
         }
@@ -134,8 +134,8 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
                 Thread.currentThread().interrupt();
                 reader.fail(Status.UNAVAILABLE.withDescription("this manager is stopping"));
             } catch (RuntimeException e) {
-                LOG.error("a part of the image {} could not be brought", request.getImage(), e);
-                reader.fail(Status.INTERNAL.withDescription(e.toString()));
+                LOG.error("blob relay: failed to relay a blob of image {}", request.getImage(), e);
+                reader.fail(Status.INTERNAL.withDescription("internal error in the manager: " + Causes.message(e)));
             }
         });
     }
@@ -147,7 +147,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
                                 task -> task.getSpec().getContainer().getImage().equals(image));
     }
 
-    /** The node that asks. What is sent to it waits until it takes more. */
+    /** The stream to the requesting node. Sending blocks until the stream is ready. */
     private static final class Reader {
         private final ServerCallStreamObserver<ImagePart> out;
         private final Semaphore news = new Semaphore(0);
@@ -203,14 +203,14 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
             return;
         }
         BlockingClientCall<?, ImageTurn> turn = turn(request.getDigest(), asking);
-        reader.onGone(() -> turn.cancel("the content was fetched, or not", null));
+        reader.onGone(() -> turn.cancel("the requesting node disconnected", null));
         try {
             ImageTurn mine;
             try {
                 mine = turn.read();
             } catch (StatusException e) {
-                // Without a leader, or with an older one, nobody takes turns.
-                LOG.debug("no turns: {}", e.getMessage());
+                // Without a leader, or with one of an older release, pulls are not coordinated.
+                LOG.debug("blob relay: pull coordination is unavailable: {}", e.getMessage());
                 mine = null;
             }
             found = mine == null ? null : first(mine.getBeforeList(), request, asking);
@@ -221,7 +221,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
                 return;
             }
         } finally {
-            turn.cancel("the turn is over", null);
+            turn.cancel("pull lock released", null);
         }
         pass(found, false, reader);
     }
@@ -285,7 +285,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
                         .build());
     }
 
-    /** Passes on all that a node sends. */
+    /** Relays a node's whole response. */
     private static void pass(Answer found, boolean fallback, Reader reader)
             throws StatusException, InterruptedException {
         reader.onGone(found::end);
@@ -305,7 +305,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
                 NodeAnswer part = found.call().read();
                 if (part == null) {
                     throw Status.UNAVAILABLE
-                            .withDescription("the node that had it was lost")
+                            .withDescription("lost the connection to the node that has the blob")
                             .asException();
                 }
                 if (part.getEnd()) {
@@ -324,9 +324,9 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
     }
 
     /**
-     * Returns the nodes that have something of the image.
+     * Returns the nodes that have a blob of the image.
      *
-     * @param anew whether what is known of before does not count, as a name may have been given since
+     * @param anew whether to bypass the cache, because the tag may have been set since
      */
     private Holders holders(String image, boolean anew) throws InterruptedException {
         long now = System.nanoTime();
@@ -338,7 +338,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         }
         List<String> asked = state.get().nodes().values().stream()
                 .filter(node -> node.getStatus().getState() == NodeStatus.State.READY && SkepNodes.isSkep(node))
-                // Who builds images most often talks to a manager.
+                // Managers first, because images are usually built there.
                 .sorted(Comparator.comparing((Node node) -> !isManager(node.getId())))
                 .limit(NODES_MAX)
                 .map(Node::getId)
@@ -369,7 +369,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         return all;
     }
 
-    /** Asks one after the other; different contents begin with different nodes. */
+    /** Tries the nodes in turn, starting at one chosen by the digest to spread the load. */
     private @Nullable Answer first(List<String> nodeIds, ReadImageRequest request, String asking) {
         int start = nodeIds.isEmpty() ? 0 : Math.floorMod(request.getDigest().hashCode(), nodeIds.size());
         List<String> turned = new ArrayList<>(nodeIds.subList(start, nodeIds.size()));
@@ -385,7 +385,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         return null;
     }
 
-    /** Returns what the name stands for where it was given last. */
+    /** Returns the response of the node on which the tag was set most recently. */
     private @Nullable Answer newest(List<String> nodeIds, ReadImageRequest request) {
         Answer newest = null;
         for (String nodeId : nodeIds) {
@@ -402,7 +402,7 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
         return newest;
     }
 
-    /** Returns null when the node has it not, or does not answer. */
+    /** Returns null if the node does not have it or does not respond. */
     private @Nullable Answer ask(String nodeId, ReadImageRequest request, String more) {
         String uri = "/parts?image=" + URLEncoder.encode(request.getImage(), StandardCharsets.UTF_8) + "&digest="
                 + URLEncoder.encode(request.getDigest(), StandardCharsets.UTF_8) + "&offset=" + request.getOffset()
@@ -423,12 +423,12 @@ final class ImageCarrier extends ClusterImagesGrpc.ClusterImagesImplBase {
                 return new Answer(call, head);
             }
         } catch (CommandException | StatusException e) {
-            LOG.debug("node {} was not asked for {}: {}", nodeId, request.getImage(), e.getMessage());
+            LOG.debug("blob relay: request failed node.id={} image={}: {}", nodeId, request.getImage(), e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         if (call != null) {
-            call.cancel("it has it not", null);
+            call.cancel("blob not available on this node", null);
         }
         return null;
     }

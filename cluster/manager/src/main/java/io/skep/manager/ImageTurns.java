@@ -14,11 +14,10 @@ import java.util.Queue;
 import java.util.Set;
 
 /**
- * Lets one node after the other fetch a content from outside: who comes second finds that the first has it.
+ * Serializes external pulls of the same blob across nodes, so that later nodes can fetch it from the first.
  *
- * <p>The leader keeps the turns for the whole cluster, in memory alone: when leadership moves a content may be fetched
- * twice. The first {@value #NODES_MAX} nodes that had a turn are remembered for the last {@value #REMEMBERED_MAX}
- * contents.
+ * <p>The leader keeps the queues for the whole cluster in memory only, so a blob may be pulled twice after a leader
+ * change. It remembers the first {@value #NODES_MAX} nodes that pulled each of the last {@value #REMEMBERED_MAX} blobs.
  */
 final class ImageTurns extends ImageTurnsGrpc.ImageTurnsImplBase {
     private static final int REMEMBERED_MAX = 4096;
@@ -32,7 +31,7 @@ final class ImageTurns extends ImageTurnsGrpc.ImageTurnsImplBase {
         }
     };
 
-    /** A node in the queue of one content; the first has its turn. */
+    /** A node in the queue for one blob. The head of the queue holds the pull lock. */
     private record Waiting(String digest, String nodeId, ServerCallStreamObserver<ImageTurn> out) {}
 
     @Override

@@ -17,10 +17,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links of nodes on Linux, where the kernel says when it last heard from the other side of a connection.
+ * Monitors node connections on Linux through {@code TCP_INFO}, which reports when the peer last responded.
  *
- * <p>Each connection is probed by the kernel once a second while it is idle. What the kernel knows is read when
- * somebody asks, so a thousand idle connections cost the manager nothing but the look.
+ * <p>The kernel sends a keepalive probe every second on each idle connection. The statistics are read on demand, so a
+ * thousand idle connections cost the manager only those reads.
  */
 final class KernelLinks {
     private static final int PROBE_SECONDS = 1;
@@ -40,7 +40,7 @@ final class KernelLinks {
         this.ticker = ticker;
     }
 
-    /** Lets a server's connections be probed, and notes them. */
+    /** Enables keepalive on a server's connections and registers them. */
     void watch(NettyServerBuilder server) {
         server.channelFactory(() -> {
                     EpollServerSocketChannel channel = new EpollServerSocketChannel();
@@ -68,7 +68,7 @@ final class KernelLinks {
         return link;
     }
 
-    /** Sees each connection before anything is read from it. */
+    /** Registers each accepted connection before anything is read from it. */
     private final class Acceptance extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
@@ -85,7 +85,7 @@ final class KernelLinks {
         private volatile long closedNanos;
         private volatile boolean closed;
 
-        /** How often data had been repeated when that was last looked at. */
+        /** The retransmission count at the last check. */
         private volatile int repetitions;
 
         KernelLink(EpollSocketChannel channel) {
@@ -127,8 +127,8 @@ final class KernelLinks {
                 open.config().setTcpKeepIdle(PROBE_SECONDS);
                 return silent;
             }
-            // Data on its way is its own probe: it is sent again after a while, then after twice that time, and so on.
-            // Only the time until the last repetition that can have been answered says something.
+            // Unacknowledged data acts as the probe, but is retransmitted with exponential backoff. Only the time up to
+            // the last retransmission that could have been acknowledged counts.
             int answerable = Math.min(repetitions, known.backoff());
             repetitions = known.backoff();
             long first = known.rto() >> known.backoff();

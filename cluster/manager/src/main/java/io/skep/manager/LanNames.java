@@ -21,12 +21,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes that answer for names on the LAN are told: where nodes are, and the names of the services that have
- * something to offer there, which is those with published ports or with a name of their own. Nothing else of a service
- * leaves the managers.
+ * Builds the data for nodes that run the LAN DNS server: node addresses, and the names of services that have published
+ * ports or a name label. No other service data leaves the managers.
  */
 final class LanNames {
-    /** Label of a service, or of its containers, with names that it is to be found by. */
+    /** The service or container label that lists additional DNS names. */
     static final String LABEL = "io.skep.name";
 
     private static final String STACK = "com.docker.stack.namespace";
@@ -34,7 +33,7 @@ final class LanNames {
 
     private LanNames() {}
 
-    /** Whether an event may change what is told. */
+    /** Returns whether an event may change the names. */
     static boolean concerns(ClusterState state, Event<?> event) {
         Event<Task> task = event.as(Kind.TASK);
         if (task != null) {

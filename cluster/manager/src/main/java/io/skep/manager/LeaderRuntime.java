@@ -27,6 +27,7 @@ import io.skep.wire.CommandResult;
 import io.skep.wire.LogEntry;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
+import io.skep.wire.ReportTaskStatus.NodeReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -47,42 +48,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What decides while this manager leads: one round after the other, never two at once.
+ * Runs the control loop while this manager is the leader, one round at a time.
  *
- * <p>Each step takes the commands that arrived since the last one, runs the {@link ControlLoop} on the newest state it
- * decided itself (the head, which runs ahead of what is committed), and proposes the transaction. It does not wait for
- * the commit: up to {@value #PROPOSALS_MAX} entries are on their way at a time, and commands that arrive when there are
- * as many wait and share the next step. Callers hear the outcome when the entry is committed, so what they hear is true
- * on a majority.
+ * <p>Each step takes the commands that arrived since the last one, runs the {@link ControlLoop} on the head (the newest
+ * speculative state, which is ahead of the committed one) and proposes the transaction. Proposals are pipelined: up to
+ * {@value #PROPOSALS_MAX} entries are in flight, and commands that arrive at that limit are batched into the next step.
+ * Callers get their result only after the entry is committed on a majority.
  *
- * <p>A term of leadership is a {@link Reign}. It ends when leadership changes or when any proposal fails, because all
- * later entries were decided on a state that may never come to be. The callers of a reign that ended do not learn
- * whether their command had an effect; they send it again under the same request id. The next reign begins from the
- * committed state, and only after every proposal of the former one has an outcome.
+ * <p>A {@link Reign} ends when leadership changes or any proposal fails, because all later entries were based on a
+ * state that may never be committed. Its callers do not learn whether their commands took effect, and retry with the
+ * same request ID. The next one starts from the committed state, after every earlier proposal has completed or failed.
  *
- * <p>A round runs on the control executor, which is serial, when there is a reason to: commands, an outcome that makes
- * room, another leadership, a role to change, or the time that the loop asked to be woken at. It never waits; what it
- * waits for asks for the next round. The reign belongs to the rounds; the fields under the lock are for everyone, and
- * the lock is not held while the loop runs. At most {@value #COMMANDS_MAX} commands wait; what comes beyond must come
- * again.
+ * <p>Rounds run on the serial control executor. They are triggered by commands, a completed proposal, a leadership
+ * change, a pending role change or the loop's wake-up time. A round never blocks; the awaited event triggers the next
+ * one. The term state is confined to the rounds. The other fields are guarded by the lock, which is not held while the
+ * loop runs. At most {@value #COMMANDS_MAX} commands are queued; callers must retry beyond that.
  *
- * <p>The time of a reign does not depend on a clock that is set back: it follows the clock forwards, and otherwise
- * grows as the ticker does, so a delay that runs never takes longer than it should.
+ * <p>Time within a term is monotonic: it follows the wall clock forwards and otherwise advances with the ticker, so
+ * setting the clock back never lengthens a delay.
  */
 final class LeaderRuntime implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRuntime.class);
     private static final int COMMANDS_MAX = 8192;
     private static final int COMMANDS_PER_STEP_MAX = 512;
-    /** One report more may come on top. */
+    /** May be exceeded by one command. */
     private static final int STATUSES_PER_STEP_MAX = 2000;
 
     private static final int PROPOSALS_MAX = 8;
     private static final Duration RETRY = Duration.ofSeconds(1);
 
-    /** So many commands wait already that this one must come again. */
+    /** Thrown when the command queue is full. The caller must retry. */
     static final class BusyException extends RuntimeException {
         BusyException() {
-            super(COMMANDS_MAX + " commands wait for the leader already");
+            super("the leader's queue is full (" + COMMANDS_MAX + " commands)");
         }
     }
 
@@ -101,7 +99,7 @@ final class LeaderRuntime implements AutoCloseable {
         }
     }
 
-    /** What a round has to do. */
+    /** The work of one round. */
     private static final class Agenda {
         final long term;
         final List<Pending> commands = new ArrayList<>();
@@ -168,7 +166,7 @@ final class LeaderRuntime implements AutoCloseable {
     private @Nullable ScheduledFuture<?> alarm;
     private long alarmNanos;
 
-    // Of the rounds.
+    // Confined to the rounds.
     private @Nullable Reign reign;
     private long calmUntilNanos;
 
@@ -183,7 +181,7 @@ final class LeaderRuntime implements AutoCloseable {
         this.calmUntilNanos = ticker.nanoTime();
     }
 
-    /** Takes note of who leads. Called by the consensus. */
+    /** Called by the consensus when leadership changes. */
     void leadershipChanged(Leadership next) {
         synchronized (lock) {
             leadership = next;
@@ -191,7 +189,7 @@ final class LeaderRuntime implements AutoCloseable {
         }
     }
 
-    /** Looks for nodes whose role is not the one they should have. Called by the consensus for each commit. */
+    /** Finds nodes whose role differs from their desired role. Called by the consensus for each commit. */
     void committed(Commit commit) {
         Set<String> found = null;
         for (Event<?> event : commit.events()) {
@@ -245,7 +243,7 @@ final class LeaderRuntime implements AutoCloseable {
         } else {
             if (change.getAddress().isEmpty()) {
                 return CompletableFuture.failedFuture(new CommandException(
-                        Code.INVALID_ARGUMENT, "manager " + nodeId + " gave no address to reach it at"));
+                        Code.INVALID_ARGUMENT, "manager " + nodeId + " did not provide an advertise address"));
             }
             CommandException outdated = FeatureGate.rejectManager(
                     store.state(), nodeId, Math.max(change.getFeatureLevel(), FeatureLevel.ACCESS_AND_REGISTRY));
@@ -261,7 +259,7 @@ final class LeaderRuntime implements AutoCloseable {
                                     isToBeManager(nodeId) ? CompletableFuture.completedFuture(null) : refuse(nodeId));
         }
         return changed.handle((done, failure) -> {
-            Throwable cause = failure == null ? null : CommandRouter.cause(failure);
+            Throwable cause = failure == null ? null : Causes.unwrap(failure);
             if (cause instanceof RefusedException refused) {
                 throw new CommandException(Code.FAILED_PRECONDITION, String.valueOf(refused.getMessage()));
             }
@@ -283,16 +281,17 @@ final class LeaderRuntime implements AutoCloseable {
     }
 
     /**
-     * Takes out a manager that is to be none, and tells it only then: it forgets the log when it hears that, and the
-     * others may need its vote until it is out.
+     * Removes a demoted manager from Raft, and only then rejects its request: it deletes its log on rejection, and the
+     * others may need its vote until the removal is committed.
      */
     private CompletableFuture<Void> refuse(String nodeId) {
         return consensus.removeMember(nodeId).handle((done, failure) -> {
-            Throwable cause = failure == null ? null : CommandRouter.cause(failure);
+            Throwable cause = failure == null ? null : Causes.unwrap(failure);
             if (cause instanceof RefusedException) {
                 throw new CommandException(
                         Code.UNAVAILABLE,
-                        "manager " + nodeId + " is to be a worker, but cannot be taken out yet: " + cause.getMessage());
+                        "manager " + nodeId + " is demoted but cannot be removed from the Raft cluster yet: "
+                                + cause.getMessage());
             }
             if (cause != null) {
                 throw new CompletionException(cause);
@@ -303,11 +302,12 @@ final class LeaderRuntime implements AutoCloseable {
             }
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
-                    "node " + nodeId + " is not to be a manager: promote it, or join it with the manager token");
+                    "node " + nodeId
+                            + " does not have the manager role: promote it, or join it with the manager token");
         });
     }
 
-    /** Asks for a round. Called under the lock. */
+    /** Schedules a round. Called under the lock. */
     private void wake() {
         if (queued || closed) {
             return;
@@ -316,7 +316,7 @@ final class LeaderRuntime implements AutoCloseable {
             control.execute(this::round);
             queued = true;
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopping: nothing is decided any more");
+            LOG.debug("leader: stopping, control loop not scheduled");
         }
     }
 
@@ -356,7 +356,7 @@ final class LeaderRuntime implements AutoCloseable {
         }
     }
 
-    /** Takes what a round has to do. Called under the lock. */
+    /** Collects the work for a round. Called under the lock. */
     private Agenda agenda(long nowNanos) {
         Agenda agenda = new Agenda(leadership.term());
         Reign current = reign;
@@ -368,10 +368,10 @@ final class LeaderRuntime implements AutoCloseable {
             return agenda;
         }
         if (current == null && (!leadership.ready() || proposals > 0)) {
-            // Nobody here can answer these: the callers go to whoever leads.
+            // This manager cannot run these commands; the callers retry with the leader.
             agenda.refused.addAll(waiting);
             waiting.clear();
-            // Whoever begins to lead looks at every node.
+            // A new leader checks every node.
             roleChanges.clear();
             return agenda;
         }
@@ -389,7 +389,7 @@ final class LeaderRuntime implements AutoCloseable {
                 && agenda.commands.size() < COMMANDS_PER_STEP_MAX
                 && statuses < STATUSES_PER_STEP_MAX) {
             Pending next = waiting.remove();
-            statuses += StatusReports.count(next.command());
+            statuses += statusCount(next.command());
             agenda.commands.add(next);
         }
         agenda.roles.addAll(roleChanges);
@@ -401,7 +401,16 @@ final class LeaderRuntime implements AutoCloseable {
         return agenda;
     }
 
-    /** Asks for the next round, now or when it is due. Called under the lock at the end of a round. */
+    /** Returns the number of task statuses in a command. */
+    static int statusCount(Command command) {
+        int count = 0;
+        for (NodeReport node : command.getReportTaskStatus().getNodesList()) {
+            count += node.getUpdatesCount();
+        }
+        return count;
+    }
+
+    /** Schedules the next round, now or when it is due. Called under the lock at the end of a round. */
     private void rest() {
         Reign current = reign;
         if (closed) {
@@ -425,7 +434,7 @@ final class LeaderRuntime implements AutoCloseable {
         }
     }
 
-    /** Asks for a round at that time; one that is asked for earlier serves as well, as it comes here again. */
+    /** Schedules a round at that time. An earlier one suffices, because it reschedules. */
     private void alarmAt(long nanos) {
         long delay = nanos - ticker.nanoTime();
         if (delay <= 0) {
@@ -442,20 +451,20 @@ final class LeaderRuntime implements AutoCloseable {
             alarm = control.schedule(this::alarm, delay, TimeUnit.NANOSECONDS);
             alarmNanos = nanos;
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopping: nothing is decided any more");
+            LOG.debug("leader: stopping, control loop not scheduled");
         }
     }
 
     private Reign begin(long term, long nowNanos) {
         ClusterState state = store.state();
         Instant now = later(clock.instant(), newestStamp(state));
-        LOG.info("leading in term {} from version {}", term, state.version());
+        LOG.info("leader: control loop started term={} version={}", term, state.version());
         return new Reign(term, new ControlLoop(state, now, ids, consensus::members), state, now, nowNanos);
     }
 
     /**
-     * Returns when the newest object was written. A leader whose clock is behind that of the one before goes on from
-     * there: otherwise what is to happen a while after something was made would have to wait until its clock is there.
+     * Returns the latest object timestamp. A leader whose clock is behind its predecessor's continues from there;
+     * otherwise delays relative to those timestamps would last until its clock caught up.
      */
     private static Instant newestStamp(ClusterState state) {
         Timestamp newest = Timestamp.getDefaultInstance();
@@ -489,10 +498,11 @@ final class LeaderRuntime implements AutoCloseable {
         try {
             step(current, commands, roles, now);
         } catch (RuntimeException e) {
-            // What the loop remembers may be half changed, so it is thrown away with the reign. The commands fail with
-            // the reason rather than being sent again: they would fail the next leader as well.
-            LOG.error("a step of the control loop failed; it begins anew from the committed state", e);
-            CommandException refusal = new CommandException(Code.UNKNOWN, "the leader failed to run the request: " + e);
+            // The loop's state may be inconsistent, so it is discarded. The commands fail instead of being retried,
+            // because they would fail the next leader too.
+            LOG.error("leader: control loop step failed, restarting from the committed state", e);
+            CommandException refusal =
+                    new CommandException(Code.UNKNOWN, "the leader failed to run the request: " + Causes.message(e));
             commands.forEach(pending -> pending.answer().completeExceptionally(refusal));
             reign = null;
             // Keeps a loop that fails at once from failing at full speed.
@@ -526,7 +536,7 @@ final class LeaderRuntime implements AutoCloseable {
         }
         if (transaction.isEmpty()) {
             if (!answers.isEmpty()) {
-                // The answers may rest on entries that are still on their way.
+                // The results may depend on entries that are not committed yet.
                 var _ = current.committed
                         .thenCompose(done -> stillLeading(current.term))
                         .whenComplete((done, failure) -> finish(answers, failure));
@@ -559,8 +569,8 @@ final class LeaderRuntime implements AutoCloseable {
     }
 
     /**
-     * Completes when this manager still led after the call. One that was paused may have been replaced without knowing,
-     * and what it refuses may be right by now; an entry would tell, but where nothing changes there is none.
+     * Completes if this manager was still the leader after the call. A paused leader may have been replaced unawares,
+     * and may reject a command that is valid by now. A proposal would reveal that, but a step without changes has none.
      */
     private CompletableFuture<Void> stillLeading(long term) {
         return consensus.readBarrier().thenRun(() -> {
@@ -624,7 +634,7 @@ final class LeaderRuntime implements AutoCloseable {
         return node.getRole() != node.getSpec().getDesiredRole();
     }
 
-    /** Finds the nodes that have not the role that they should have, and the members that should be none. */
+    /** Finds the nodes whose role differs from their desired role, and demoted Raft members. */
     private void rolesOf(ClusterState state, Set<String> into) {
         for (Node node : state.nodes().values()) {
             if (roleDiffers(node)) {
@@ -640,9 +650,9 @@ final class LeaderRuntime implements AutoCloseable {
     }
 
     /**
-     * Gives a node the role that it should have. A new manager gets its role at once, renews its certificate and then
-     * asks to be a member; a former one keeps its role until it is no member any more, so that no certificate of a
-     * worker can vote.
+     * Moves a node to its desired role. A promoted node gets the role immediately, renews its certificate and then
+     * requests Raft membership. A demoted node keeps the role until it has left Raft, so that a worker certificate can
+     * never vote.
      */
     private void changeRole(Transaction transaction, String nodeId) {
         Node node = transaction.state().nodes().get(nodeId);
@@ -662,7 +672,7 @@ final class LeaderRuntime implements AutoCloseable {
                 return;
             }
         }
-        // The leader that is demoted hands over; the next leader takes it out.
+        // A demoted leader transfers leadership, and the next leader removes it.
         var _ = consensus.removeMember(nodeId).whenComplete((done, failure) -> {
             synchronized (lock) {
                 removals.remove(nodeId);
@@ -670,9 +680,9 @@ final class LeaderRuntime implements AutoCloseable {
                     roleChanges.add(nodeId);
                 } else {
                     LOG.warn(
-                            "manager {} is to be a worker, but cannot be taken out yet: {}",
+                            "leader: failed to remove demoted manager from the Raft cluster, retrying node.id={}: {}",
                             nodeId,
-                            failure.toString());
+                            Causes.message(failure));
                     roleRetryNanos = ticker.nanoTime() + RETRY.toNanos();
                 }
                 wake();
@@ -688,10 +698,10 @@ final class LeaderRuntime implements AutoCloseable {
     }
 
     private static NotLeaderException notLeader() {
-        return new NotLeaderException("this manager does not lead");
+        return new NotLeaderException("this manager is not the leader");
     }
 
-    /** Decides nothing more; commands that wait are sent elsewhere by their callers. */
+    /** Stops the control loop. Callers retry queued commands elsewhere. */
     @Override
     public void close() {
         List<Pending> refused;

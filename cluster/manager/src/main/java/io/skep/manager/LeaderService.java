@@ -21,8 +21,9 @@ import io.skep.wire.LeaderGrpc;
 import java.util.concurrent.Executor;
 
 /**
- * Takes commands from other managers. One that came from a manager goes no further when this one does not lead: the
- * sender knows better by then. One that came straight from a node that is about to be a manager is taken to the leader.
+ * The Leader gRPC service, which accepts commands from other managers. A forwarded command is not forwarded again if
+ * this manager is not the leader, because the sender will have learned the new one by then. A command sent directly by
+ * a joining manager is forwarded to the leader.
  */
 final class LeaderService extends LeaderGrpc.LeaderImplBase {
     private static final Metadata.Key<String> FORWARDED_KEY =
@@ -78,7 +79,7 @@ final class LeaderService extends LeaderGrpc.LeaderImplBase {
                                         .build());
                                 response.onCompleted();
                             } else {
-                                response.onError(answer(CommandRouter.cause(failure)));
+                                response.onError(answer(Causes.unwrap(failure)));
                             }
                         },
                         executor);
@@ -88,7 +89,9 @@ final class LeaderService extends LeaderGrpc.LeaderImplBase {
         if (failure instanceof CommandException refusal) {
             return Statuses.answer(refusal);
         }
-        // No answer: the sender looks for the next leader.
-        return Status.FAILED_PRECONDITION.withDescription(failure.toString()).asRuntimeException();
+        // Not a final response: the sender retries with the next leader.
+        return Status.FAILED_PRECONDITION
+                .withDescription(Causes.message(failure))
+                .asRuntimeException();
     }
 }

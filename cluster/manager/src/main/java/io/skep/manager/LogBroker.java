@@ -20,11 +20,11 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings together who reads logs and the nodes that hold a session here.
+ * Connects log subscribers with the nodes that have a session on this manager.
  *
- * <p>A reader's subscription is told to each node that runs a task it selects, and to nodes that get one later when it
- * follows; a node that comes back hears of it again. The reader may be on this manager or on another one that relays.
- * At most {@value #SUBSCRIPTIONS_MAX} subscriptions are served at a time.
+ * <p>A subscription is sent to each node that runs a selected task and, with follow, to nodes that are assigned one
+ * later. It is resent to a node that reconnects. The subscriber may be on this manager or relayed from another. At most
+ * {@value #SUBSCRIPTIONS_MAX} subscriptions are served at a time.
  */
 final class LogBroker {
     private static final int SUBSCRIPTIONS_MAX = 1000;
@@ -39,7 +39,7 @@ final class LogBroker {
         this.executor = executor;
     }
 
-    /** A node's stream of subscriptions. */
+    /** The subscription stream of one node. */
     static final class Listener {
         private final String nodeId;
         private final ServerCallStreamObserver<SubscriptionMessage> out;
@@ -58,7 +58,7 @@ final class LogBroker {
         }
     }
 
-    /** One subscription, as far as nodes with a session here serve it. */
+    /** One subscription, limited to the nodes that have a session on this manager. */
     final class Collection implements AutoCloseable {
         private final SubscriptionMessage subscription;
         private final LogSink sink;
@@ -103,7 +103,7 @@ final class LogBroker {
             }
         }
 
-        /** Returns whether the node had been asked and had not answered yet. */
+        /** Marks a node as done; returns whether it was subscribed and not done yet. */
         synchronized boolean answered(String nodeId) {
             return asked.remove(nodeId);
         }
@@ -115,7 +115,7 @@ final class LogBroker {
             }
         }
 
-        /** Tells the nodes that nobody reads any more. */
+        /** Closes the subscription on all nodes. */
         @Override
         public synchronized void close() {
             collections.remove(subscription.getId(), this);
@@ -134,7 +134,7 @@ final class LogBroker {
         Collection made = new Collection(subscription, sink);
         if (collections.size() >= SUBSCRIPTIONS_MAX) {
             throw Status.RESOURCE_EXHAUSTED
-                    .withDescription("too many readers of logs: " + SUBSCRIPTIONS_MAX)
+                    .withDescription("too many log subscriptions: the limit is " + SUBSCRIPTIONS_MAX)
                     .asRuntimeException();
         }
         collections.put(subscription.getId(), made);
@@ -147,14 +147,14 @@ final class LogBroker {
         return collections.get(subscriptionId);
     }
 
-    /** A node listens; it is told at once what is asked of it. */
+    /** Registers a node and sends it the subscriptions that select it. */
     void listen(Listener listener) {
         Listener former = listeners.put(listener.nodeId, listener);
         if (former != null) {
             synchronized (former.out) {
                 if (!former.out.isCancelled()) {
                     former.out.onError(Status.ABORTED
-                            .withDescription("the node listens anew")
+                            .withDescription("replaced by a new subscription stream from the same node")
                             .asRuntimeException());
                 }
             }
@@ -166,7 +166,7 @@ final class LogBroker {
         }
     }
 
-    /** A node stopped listening: what it did not send will not come. */
+    /** Unregisters a disconnected node, whose remaining messages will not arrive. */
     void gone(Listener listener) {
         if (!listeners.remove(listener.nodeId, listener)) {
             return;

@@ -11,7 +11,7 @@ import io.skep.wire.PublishLogsResponse;
 import io.skep.wire.SubscriptionMessage;
 import org.jspecify.annotations.Nullable;
 
-/** The RPCs through which nodes hear whose lines are wanted, and send them. */
+/** The LogBroker gRPC service, through which nodes receive subscriptions and publish log messages. */
 final class LogBrokerService extends LogBrokerGrpc.LogBrokerImplBase {
     private final LogBroker broker;
 
@@ -32,7 +32,7 @@ final class LogBrokerService extends LogBrokerGrpc.LogBrokerImplBase {
         return new Publication(Caller.current().nodeId(), (ServerCallStreamObserver<PublishLogsResponse>) response);
     }
 
-    /** The lines that one node sends for one subscription: the next ones when the former were taken. */
+    /** The messages of one node for one subscription. Requests the next batch after the previous one is delivered. */
     private final class Publication implements StreamObserver<PublishLogsMessage> {
         private final String nodeId;
         private final ServerCallStreamObserver<PublishLogsResponse> response;
@@ -81,11 +81,12 @@ final class LogBrokerService extends LogBrokerGrpc.LogBrokerImplBase {
                     return Status.NOT_FOUND.withDescription("log subscription " + subscriptionId + " not found");
                 }
             } else if (!subscriptionId.equals(message.getSubscriptionId())) {
-                return Status.INVALID_ARGUMENT.withDescription("a stream of log messages is for one subscription");
+                return Status.INVALID_ARGUMENT.withDescription(
+                        "all messages of a log stream must have the same subscription id");
             }
             for (LogMessage line : message.getMessagesList()) {
                 if (!line.getContext().getNodeId().equals(nodeId)) {
-                    return Status.PERMISSION_DENIED.withDescription("a node may send log messages of its own only");
+                    return Status.PERMISSION_DENIED.withDescription("a node may only publish its own log messages");
                 }
             }
             return null;

@@ -31,14 +31,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Someone on this manager who reads logs, and the managers whose nodes send them.
+ * Collects the logs of one subscription from all managers, for a client of this manager.
  *
- * <p>Every manager is asked, as any may hold the session of a node that runs a selected task. Without follow the end
- * has come when each manager has named the nodes it asked and each of these is done; nodes that nobody could ask are
- * named in the warning at the end.
+ * <p>Every manager is queried, because any of them may hold the session of a node that runs a selected task. Without
+ * follow, the stream ends when every manager has listed the nodes that it subscribed and all of them are done.
+ * Unreachable nodes are named in a final warning.
  *
- * <p>All that sources say is handled one after the other, in tasks of its own: only these touch what is known, and only
- * they call the reader, who may take its time. Meanwhile at most one message of each source waits.
+ * <p>Events from all sources are handled on a sequential executor, which owns the state and calls the client. The
+ * client may block; at most one message per source is queued meanwhile.
  */
 final class LogReader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogReader.class);
@@ -48,7 +48,7 @@ final class LogReader implements AutoCloseable {
     private final Consumer<String> onEnd;
     private final Executor deliveries;
 
-    // Of the deliveries.
+    // Confined to the deliveries executor.
     private final Set<String> missing = new TreeSet<>();
     private final Set<String> serving = new HashSet<>();
     private final Set<String> done = new HashSet<>();
@@ -140,7 +140,7 @@ final class LogReader implements AutoCloseable {
         try {
             deliveries.execute(what);
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopping: nobody reads logs any more");
+            LOG.debug("log broker: stopping, dropping log delivery");
         }
     }
 
@@ -235,7 +235,7 @@ final class LogReader implements AutoCloseable {
         }
     }
 
-    /** What another manager relays; one that cannot be reached serves no node. */
+    /** The logs relayed by another manager. An unreachable manager counts as serving no nodes. */
     private final class Remote implements ClientResponseObserver<CollectLogsRequest, CollectedLogs> {
         private final Set<String> open = new LinkedHashSet<>();
         private volatile @Nullable ClientCallStreamObserver<CollectLogsRequest> call;
@@ -257,7 +257,7 @@ final class LogReader implements AutoCloseable {
         void cancel() {
             ClientCallStreamObserver<CollectLogsRequest> known = call;
             if (known != null) {
-                known.cancel("nobody reads any more", null);
+                known.cancel("log subscription closed", null);
             }
         }
 

@@ -13,7 +13,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Gathers log lines for readers on other managers. */
+/** The LogRelay gRPC service, which collects logs for subscribers on other managers. */
 final class LogRelayService extends LogRelayGrpc.LogRelayImplBase {
     private final LogBroker broker;
 
@@ -35,10 +35,7 @@ final class LogRelayService extends LogRelayGrpc.LogRelayImplBase {
         }
     }
 
-    /**
-     * Passes lines on as fast as the other manager takes them. What waits is at most one message of lines for each node
-     * that sends some.
-     */
+    /** Forwards log messages at the pace of the other manager. Queues at most one batch per publishing node. */
     private static final class Relay implements LogSink {
         private record Item(CollectedLogs message, CompletableFuture<Void> sent) {}
 

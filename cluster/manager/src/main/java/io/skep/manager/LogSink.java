@@ -5,19 +5,18 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Where gathered log lines go. No method waits; what one source gives arrives in its order. */
+/** Receives the log messages of a subscription. Methods do not block; each source's messages arrive in order. */
 interface LogSink {
-    /** These nodes were asked for their lines. */
+    /** The subscription was sent to these nodes. */
     void serving(Collection<String> nodeIds);
 
     /**
-     * Takes lines.
+     * Accepts log messages.
      *
-     * @return completed, never exceptionally, when their source may send more: that is how a slow reader slows its
-     *     sources down
+     * @return completes, never exceptionally, when the source may send more; this provides backpressure
      */
     CompletableFuture<Void> lines(List<LogMessage> messages);
 
-    /** A node will send no more; the failure says why it did not send all, or is empty. */
+    /** A node has finished. The failure explains missing messages, or is empty. */
     void done(String nodeId, String failure);
 }

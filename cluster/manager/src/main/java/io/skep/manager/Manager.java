@@ -49,11 +49,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A manager: it serves nodes and other managers on one port, keeps the replicated state, and decides while it leads.
+ * A swarm manager: serves nodes and other managers on one port, replicates the cluster state, and runs the control loop
+ * while it is the leader.
  *
- * <p>What nodes ask (certificates, sessions, reports) any manager answers from its own copy of the state; what changes
- * the state goes to the leader as a command. So a node notices a change of leadership only when it was the leader that
- * held its session.
+ * <p>Any manager serves certificate, session and status RPCs from its own replica, and forwards state changes to the
+ * leader as commands. A leader change therefore affects a node only if the old leader held its session.
  */
 public final class Manager implements ClusterAccess, AutoCloseable {
     /** The fix for {@link #isolationAfterMove}. */
@@ -63,7 +63,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Manager.class);
     private static final int INBOUND_BYTES_MAX = 4 << 20;
 
-    /** A fixed window: one that adapts measures the way to the node with a ping for every call. */
+    /** A fixed window, because an adaptive one sends a ping with every call to measure the round trip. */
     private static final int WINDOW_BYTES = 1 << 20;
 
     private static final NetworkTransport NETWORK = NetworkTransport.best();
@@ -125,7 +125,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 .build();
     }
 
-    /** Lets silent connections be noticed: by the kernel, or else by pings of gRPC, which cost a call each. */
+    /** Detects dead connections through TCP keepalive or, without epoll, through gRPC pings, which cost more. */
     private static Function<InetSocketAddress, @Nullable Link> watchLinks(NettyServerBuilder listener) {
         if (NETWORK == NetworkTransport.EPOLL) {
             KernelLinks links = new KernelLinks(Deadline.getSystemTicker());
@@ -149,11 +149,11 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         try {
             List<X509Certificate> chain = settings.identity().current().chain();
             if (chain.isEmpty()) {
-                throw new IllegalArgumentException("a manager needs a certificate");
+                throw new IllegalArgumentException("a manager requires a certificate");
             }
             self = NodeIdentity.of(chain.getFirst());
         } catch (CredentialException e) {
-            throw new IllegalArgumentException("a manager needs the certificate of a node", e);
+            throw new IllegalArgumentException("a manager requires a node certificate", e);
         }
         Manager manager = new Manager(settings, self);
         try {
@@ -219,8 +219,8 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     }
 
     /**
-     * Completes when this manager takes no part in the cluster any more: normally when it was closed, exceptionally
-     * when its log failed, which only a new start can mend.
+     * Completes when this manager stops: normally after close, exceptionally after a Raft failure, which requires a
+     * restart.
      */
     public CompletableFuture<Void> stopped() {
         return consensus.stopped();
@@ -231,21 +231,21 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         return plane.duplicateNodes();
     }
 
-    /** Takes a hint where another manager may be reached. */
+    /** Adds a hint about another manager's address. */
     public void learnAddress(String nodeId, String address) {
         consensus.learnAddress(nodeId, address);
     }
 
-    /** Writes the log anew with the current key; completes when nothing is left that another key opens. */
+    /** Re-encrypts the log with the current key. Completes when no file uses another key. */
     public CompletableFuture<Void> rewriteLogWithCurrentKey() {
         return consensus.rewriteWithCurrentKey();
     }
 
     /**
-     * Waits until this manager takes part in the cluster.
+     * Waits until this manager has joined the cluster.
      *
-     * @return false when that is not so in time; it goes on trying
-     * @throws CommandException why the cluster does not take it
+     * @return false on timeout; the manager keeps trying
+     * @throws CommandException if the cluster rejects it
      */
     public boolean awaitReady(Duration patience) throws InterruptedException {
         try {
@@ -295,7 +295,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 answer.completeExceptionally(noLeader());
             }
         } catch (ExecutionException e) {
-            LOG.trace("the caller gets this failure", e);
+            LOG.trace("manager: command failed, returning the error to the caller", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -314,7 +314,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         return consensus
                 .diskFailure()
                 .map(reason -> "failed to write the Raft log in " + settings.raftDirectory() + ": " + reason
-                        + "; free space on that disk or repair it, and this manager continues by itself")
+                        + "; free space on that disk or repair it, and this manager resumes automatically")
                 .or(() -> isolationAfterMove()
                         .map(cause -> "The swarm does not have a leader. This manager's " + cause + "; " + MOVED_FIX))
                 .map(text -> new CommandException(CommandException.Code.UNAVAILABLE, text))
@@ -337,7 +337,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                         member.nodeId().equals(nodeId()) && !member.address().equals(settings.advertiseAddress()))
                 .findFirst()
                 .map(own -> "address changed from " + own.address() + " to " + settings.advertiseAddress()
-                        + ", and no manager answers at " + String.join(", ", unreachable)
+                        + ", and no manager is reachable at " + String.join(", ", unreachable)
                         + ", so their addresses may have changed too");
     }
 
@@ -392,22 +392,22 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     }
 
     /**
-     * Tells the leader that the agent of this node has ended for good, so that its tasks run elsewhere at once.
+     * Reports to the leader that this node's agent has stopped, so that its tasks are rescheduled immediately.
      *
-     * @throws CommandException when no leader takes it in time
+     * @throws CommandException if no leader accepts the report in time
      */
     public void reportOwnNodeGone() {
         await(plane.leave());
     }
 
-    /** Stops in good order: leadership goes to another manager first, if there is one to take it. */
+    /** Stops gracefully, after transferring leadership if another manager can take it. */
     @Override
     public void close() {
         if (consensus.leadership().ready() && consensus.members().size() > 1) {
             try {
                 consensus.transferLeadership().get(HANDOVER.toNanos(), TimeUnit.NANOSECONDS);
             } catch (ExecutionException | TimeoutException e) {
-                LOG.warn("leadership could not be handed over: {}", e.toString());
+                LOG.warn("raft: failed to transfer leadership: {}", Causes.message(e));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

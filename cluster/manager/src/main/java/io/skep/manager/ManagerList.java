@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The managers that nodes are told about: at once when one came, went or moved, since a node that loses its session
- * finds another manager only by what it was told before.
+ * The list of managers sent to nodes. Changes are sent immediately, because a node that loses its session can only fail
+ * over to a manager that it already knows.
  */
 final class ManagerList {
     private static final int WEIGHT = 10;
@@ -45,7 +45,7 @@ final class ManagerList {
             now.add(weighted(ports.consensus().selfId(), address));
         }
         synchronized (this) {
-            // Each session keeps what it was told last: let it be the same list.
+            // Return the same instance, because every session retains the list that it sent last.
             return now.equals(told) ? told : now;
         }
     }

@@ -8,18 +8,18 @@ import java.time.InstantSource;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * All that a {@link ControlPlane} has to do with the world outside of it. Whoever replaces these decides about time,
- * order and chance: the simulation runs a whole cluster of control planes in one thread.
+ * The external dependencies of the control plane. They determine time, ordering and randomness, so the simulation can
+ * run a whole cluster on one thread by replacing them.
  *
  * @param consensus the replicated log
- * @param store what the log applies its entries to
- * @param ids ids, and all that is left to chance
- * @param clock the time of day, which may jump; it is what objects are stamped with
- * @param ticker time that only grows; deadlines and intervals are measured by it
- * @param executor runs whatever waits for nothing, in any order and side by side, and what is due later
- * @param control runs the decisions of the leader, one after the other
- * @param peers connections to other managers
- * @param probe asks whether the machine of another manager is there
+ * @param store the state machine of the log
+ * @param ids the source of IDs and all other randomness
+ * @param clock the wall clock, which may jump; used for object timestamps
+ * @param ticker the monotonic clock; used for deadlines and intervals
+ * @param executor runs non-blocking and delayed tasks, concurrently and in any order
+ * @param control runs the leader's control loop, serially
+ * @param peers channels to other managers
+ * @param probe checks whether another manager's host is reachable
  */
 public record ManagerPorts(
         Consensus consensus,

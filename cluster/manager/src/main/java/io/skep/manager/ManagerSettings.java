@@ -9,16 +9,16 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What a manager is started with.
+ * The startup settings of a manager.
  *
- * @param identity the node's certificate, as a server and as a client; it says node id and cluster id, and may be
- *     exchanged while the manager runs
- * @param listenAddress where it serves nodes and other managers
- * @param advertiseAddress host:port at which these reach it
- * @param raftDirectory where the log is kept
- * @param raftKeys what the log is encrypted with
- * @param start how the log begins
- * @param raftTiming when managers lose patience with each other
+ * @param identity the node's server and client certificate, which contains the node ID and cluster ID and may be
+ *     replaced at runtime
+ * @param listenAddress the listen address for nodes and other managers
+ * @param advertiseAddress the host:port advertised to them
+ * @param raftDirectory the directory of the Raft log
+ * @param raftKeys the encryption keys of the Raft log
+ * @param start the start mode
+ * @param raftTiming the Raft heartbeat and election timeouts
  */
 public record ManagerSettings(
         TlsIdentity identity,
@@ -28,7 +28,7 @@ public record ManagerSettings(
         KeyRing raftKeys,
         Start start,
         RaftTiming raftTiming) {
-    /** Settings with the usual patience between managers. */
+    /** Settings with the default Raft timing. */
     public ManagerSettings(
             TlsIdentity identity,
             InetSocketAddress listenAddress,
@@ -39,34 +39,34 @@ public record ManagerSettings(
         this(identity, listenAddress, advertiseAddress, raftDirectory, raftKeys, start, RaftTiming.DEFAULT);
     }
 
-    /** How the log of a manager begins. */
+    /** The start mode of a manager's Raft log. */
     public sealed interface Start {
         /**
-         * The first manager of a new cluster.
+         * Creates a new cluster with this manager as its first member.
          *
-         * @param cluster the cluster and this node, as they are written first
+         * @param cluster the initial cluster and node objects
          */
         record Bootstrap(InitCluster cluster) implements Start {}
 
         /**
-         * A new manager of a cluster that runs. It asks to be a member until it is one; after that, and after a
-         * restart, it goes on by itself.
+         * Joins an existing cluster. The manager requests membership until it is granted, and needs no addresses
+         * afterwards, even after a restart.
          *
-         * @param addresses host:port of managers to ask, one after the other
+         * @param addresses host:port of the managers to try, in order
          */
         record Join(List<String> addresses) implements Start {
             public Join {
                 addresses = List.copyOf(addresses);
                 if (addresses.isEmpty()) {
-                    throw new IllegalArgumentException("a manager that joins needs another one to ask");
+                    throw new IllegalArgumentException("joining requires the address of at least one manager");
                 }
             }
         }
 
-        /** Goes on with the log that is there. */
+        /** Continues with the existing log. */
         record Restart() implements Start {}
 
-        /** Goes on with the log that is there as the only manager; the others are forgotten. */
+        /** Continues with the existing log as the only manager, and drops all other members. */
         record ForceNewCluster() implements Start {}
     }
 }

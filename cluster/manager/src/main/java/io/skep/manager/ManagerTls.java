@@ -9,7 +9,7 @@ import io.netty.handler.ssl.SslProvider;
 import io.skep.certs.TlsIdentity;
 import javax.net.ssl.SSLException;
 
-/** The TLS of the manager's port and of calls between managers. */
+/** Creates the TLS contexts for the manager's port and for connections between managers. */
 final class ManagerTls {
     private static final String[] VERSIONS = {"TLSv1.3", "TLSv1.2"};
 
@@ -17,7 +17,7 @@ final class ManagerTls {
 
     private ManagerTls() {}
 
-    /** Callers may show no certificate, but one that they show must be good, or have been so until it expired. */
+    /** A client certificate is optional. One that is presented must be valid, except that it may have expired. */
     static SslContext server(TlsIdentity identity) {
         try {
             SslContext context = GrpcSslContexts.configure(SslContextBuilder.forServer(identity.keyManager()), PROVIDER)
@@ -28,7 +28,7 @@ final class ManagerTls {
                     .build();
             return new WithoutProtocolName(context);
         } catch (SSLException e) {
-            throw new IllegalStateException("this Java cannot serve TLS with ALPN", e);
+            throw new IllegalStateException("failed to initialize server TLS with ALPN", e);
         }
     }
 
@@ -46,7 +46,7 @@ final class ManagerTls {
                     .sessionTimeout(TlsIdentity.SESSION_SECONDS)
                     .build();
         } catch (SSLException e) {
-            throw new IllegalStateException("this Java cannot call over TLS with ALPN", e);
+            throw new IllegalStateException("failed to initialize client TLS with ALPN", e);
         }
     }
 }

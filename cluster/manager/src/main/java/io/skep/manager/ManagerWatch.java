@@ -19,25 +19,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices, while this manager leads, that the machine of another one is lost. Nobody else tells it: a manager's own
- * node holds its session with that manager. Only that node is lost then; others that had their sessions there go to
+ * Detects, on the leader, that another manager's host is down. No session report would show this, because a manager's
+ * own node has its session on that manager. Only that node is marked as lost; other nodes with a session there move to
  * other managers.
  *
- * <p>The log says whom it does not hear from. Such a manager is suspected, and so is the former leader when this one
- * takes over. Who is suspected is probed until it answers, or is lost when it has not for as long as a worker may be
- * silent ({@link Dispatcher#SILENCE_MAX}). While nobody is suspected, nothing is done here.
+ * <p>A manager is suspected when Raft reports it as unreachable, and so is the previous leader after an election. A
+ * suspect is probed until it responds, or is declared lost after the same timeout as a worker
+ * ({@link Dispatcher#SILENCE_MAX}). Without suspects, this class is idle.
  *
- * <p>A leader that is itself cut off blames nobody: without a majority it does not lead for long enough. The time that
- * it stood still itself does not count.
+ * <p>An isolated leader marks nobody as lost, because without a quorum it steps down first. Time during which the
+ * leader itself was stalled does not count.
  */
 final class ManagerWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ManagerWatch.class);
     private static final Duration INTERVAL = Duration.ofMillis(200);
 
-    /** For how long a machine has been silent already when the log, or an election, says so. */
+    /** How long a host has already been unreachable when Raft or an election reveals it. */
     private static final Duration NOTICED_AFTER = Duration.ofSeconds(1);
 
-    /** A new leader has not yet missed anybody, whatever the log says. */
+    /** A new leader cannot yet know that a member is unreachable, whatever Raft reports. */
     private static final int PROBES_OF_NEW_LEADER = 10;
 
     private static final class Suspect {
@@ -49,7 +49,7 @@ final class ManagerWatch implements AutoCloseable {
 
         private boolean answered;
 
-        /** Whether its machine is there, and only the manager is not, as when that is started again. */
+        /** Whether the host is up but the manager is not listening, as during a restart. */
         private boolean refused;
     }
 
@@ -64,9 +64,9 @@ final class ManagerWatch implements AutoCloseable {
     private boolean closed;
 
     /**
-     * Makes it.
+     * Creates the detector.
      *
-     * @param silenceMax how long nothing may be heard of a machine
+     * @param silenceMax how long a host may be unreachable
      */
     ManagerWatch(ManagerPorts ports, CommandRouter router, Supplier<Duration> silenceMax) {
         this.ports = ports;
@@ -74,7 +74,7 @@ final class ManagerWatch implements AutoCloseable {
         this.silenceMax = silenceMax;
     }
 
-    /** Takes note of who leads. Called by the consensus. */
+    /** Called by the consensus when leadership changes. */
     synchronized void leadershipChanged(Leadership leadership) {
         String self = ports.consensus().selfId();
         String leader = leadership.leaderId();
@@ -88,7 +88,7 @@ final class ManagerWatch implements AutoCloseable {
         check();
     }
 
-    /** Called by the consensus when the members may be others than before, or heard from no longer. */
+    /** Called by the consensus when the members or their reachability may have changed. */
     synchronized void check() {
         if (!leads) {
             suspects.clear();
@@ -118,7 +118,7 @@ final class ManagerWatch implements AutoCloseable {
         try {
             var _ = ports.executor().schedule(this::look, delay.toNanos(), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopping: managers are watched no longer");
+            LOG.debug("manager monitor: stopping, probe not scheduled");
         }
     }
 
@@ -175,9 +175,9 @@ final class ManagerWatch implements AutoCloseable {
         });
     }
 
-    /** Says in place of a manager what it cannot say: that it lost its own node. */
+    /** Reports on behalf of an unreachable manager that its own node is lost. */
     private void report(String managerId) {
-        LOG.info("manager {} is silent", managerId);
+        LOG.info("manager monitor: manager is unreachable, reporting its node as down node.id={}", managerId);
         var _ = router.execute(Command.newBuilder()
                 .setRequestId(ports.ids().nextId())
                 .setReportSessions(

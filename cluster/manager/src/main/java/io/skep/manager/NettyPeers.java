@@ -19,10 +19,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Connections to other managers, one for each, shared by all that talk to it.
+ * Keeps one shared gRPC channel to each other manager.
  *
- * <p>Who is called is proved by the certificate and not by the address. A peer that falls silent is noticed by
- * unanswered pings while anything waits for it. Safe for use by many threads.
+ * <p>A peer is authenticated by its certificate, not by its address. Keepalive pings detect an unreachable peer while
+ * calls are open. Thread-safe.
  */
 final class NettyPeers implements PeerChannels, AutoCloseable {
     private static final int KEEPALIVE_SECONDS = 2;
@@ -70,7 +70,7 @@ final class NettyPeers implements PeerChannels, AutoCloseable {
         return made.channel();
     }
 
-    /** Says as {@link PeerProbe} wants it whether the machine of a manager is there. */
+    /** Implements {@link PeerProbe}. */
     CompletableFuture<PeerProbe.Answer> probe(String address) {
         CompletableFuture<PeerProbe.Answer> answer = new CompletableFuture<>();
         executor.execute(() -> answer.complete(connect(address)));

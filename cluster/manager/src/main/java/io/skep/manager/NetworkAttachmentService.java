@@ -16,7 +16,7 @@ import io.skep.wire.Task;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Lets engines attach containers of their own to networks of the cluster. */
+/** The ResourceAllocator gRPC service, through which engines attach standalone containers to swarm networks. */
 final class NetworkAttachmentService extends ResourceAllocatorGrpc.ResourceAllocatorImplBase {
     private final Supplier<ClusterState> state;
     private final CommandRouter router;
@@ -44,7 +44,10 @@ final class NetworkAttachmentService extends ResourceAllocatorGrpc.ResourceAlloc
                 id -> AttachNetworkResponse.newBuilder().setAttachmentId(id).build());
     }
 
-    /** Takes back what got no address at once, and says why: its engine would wait in vain, and could not tell. */
+    /**
+     * Removes an attachment that got no address immediately, and fails with the reason. Otherwise the engine would wait
+     * in vain without knowing why.
+     */
     private CompletableFuture<String> placed(String id, String nodeId) {
         Task task = state.get().tasks().get(id);
         // One that has an address may wait for its node, which is another matter.

@@ -14,7 +14,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 
-/** The kind of sockets that costs least on this platform: epoll where Netty's library for it is, else Java's own. */
+/** Selects the fastest Netty transport: epoll if its native library is available, otherwise NIO. */
 enum NetworkTransport {
     EPOLL(EpollServerSocketChannel.class, EpollSocketChannel.class) {
         @Override

@@ -8,7 +8,7 @@ import io.skep.wire.NodeRequest;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Takes calls of managers to nodes that listen here. */
+/** The NodeCallRelay gRPC service, which relays calls from managers to the nodes connected to this one. */
 final class NodeCallRelayService extends NodeCallRelayGrpc.NodeCallRelayImplBase {
     private final NodeCalls calls;
 
@@ -21,12 +21,12 @@ final class NodeCallRelayService extends NodeCallRelayGrpc.NodeCallRelayImplBase
         return call(response, UnaryOperator.identity());
     }
 
-    /** @param head makes what the node hears first of what the caller says first */
+    /** Relays a call, applying {@code head} to the caller's first message. */
     StreamObserver<NodeRequest> call(StreamObserver<NodeAnswer> response, UnaryOperator<NodeRequest> head) {
         return new Request((ServerCallStreamObserver<NodeAnswer>) response, head);
     }
 
-    /** The caller's side of a call. */
+    /** The caller's side of a relayed call. */
     private final class Request implements StreamObserver<NodeRequest> {
         private final ServerCallStreamObserver<NodeAnswer> out;
         private final UnaryOperator<NodeRequest> head;
@@ -70,7 +70,7 @@ final class NodeCallRelayService extends NodeCallRelayGrpc.NodeCallRelayImplBase
 
         @Override
         public void onCompleted() {
-            // The caller hears the answer out; what it has to say about an end is in its messages.
+            // The caller still reads the response. It signals the end of its input in a message.
         }
     }
 }

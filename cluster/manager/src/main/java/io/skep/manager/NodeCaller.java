@@ -24,9 +24,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Calls nodes on behalf of those who ask this manager: through the manager that holds the node's session. */
+/** Calls a node on behalf of this manager's clients, through the manager that holds the node's session. */
 final class NodeCaller {
-    /** A manager gives a node ten seconds. */
+    /** Longer than the ten seconds in which a node must accept a call. */
     private static final int PATIENCE_SECONDS = 12;
 
     private final PeerChannels peers;
@@ -46,7 +46,7 @@ final class NodeCaller {
         this.ownAddress = ownAddress;
     }
 
-    /** Returns the way to a manager, which may be this one. */
+    /** Returns the channel to a manager, which may be this one. */
     Channel to(String nodeId, String address) {
         return peers.to(nodeId, nodeId.equals(selfId) ? ownAddress : address);
     }
@@ -55,7 +55,7 @@ final class NodeCaller {
         return peers.to(selfId, ownAddress);
     }
 
-    /** Tries one manager after the other, this one first: those that do not have the node say so at once. */
+    /** Tries each manager, starting with this one. Managers without the node's session reject immediately. */
     BlockingClientCall<NodeRequest, NodeAnswer> call(NodeRequest first, List<Member> members)
             throws InterruptedException {
         List<Channel> managers = new ArrayList<>();
@@ -65,7 +65,8 @@ final class NodeCaller {
                 managers.add(peers.to(member.nodeId(), member.address()));
             }
         }
-        Status refusal = Status.NOT_FOUND.withDescription("node " + first.getNodeId() + " listens to no manager");
+        Status refusal =
+                Status.NOT_FOUND.withDescription("node " + first.getNodeId() + " is not connected to any manager");
         for (Channel manager : managers) {
             BlockingClientCall<NodeRequest, NodeAnswer> call = NodeCallRelayGrpc.newBlockingV2Stub(manager)
                     .withInterceptors(new EndWithNode(first.getNodeId()))
@@ -80,12 +81,12 @@ final class NodeCaller {
                     refusal = e.getStatus();
                 }
             } catch (TimeoutException e) {
-                refusal = Status.UNAVAILABLE.withDescription("a manager does not answer");
+                refusal = Status.UNAVAILABLE.withDescription("timed out waiting for a manager");
             } catch (InterruptedException e) {
-                call.cancel("nobody waits any more", null);
+                call.cancel("the caller was interrupted", null);
                 throw e;
             }
-            call.cancel("not this way", null);
+            call.cancel("node not reachable through this manager", null);
         }
         throw new CommandException(
                 switch (refusal.getCode()) {
@@ -105,8 +106,8 @@ final class NodeCaller {
     }
 
     /**
-     * Ends a call that its node has fetched when the cluster takes that for lost: long before connections break to one
-     * without power, and also when the manager between them is lost too.
+     * Cancels an accepted call when its node is marked as down or removed. That happens long before the connection to a
+     * powered-off host times out, and also works if the relaying manager is lost too.
      */
     private final class EndWithNode implements ClientInterceptor {
         private final String nodeId;
@@ -155,12 +156,12 @@ final class NodeCaller {
 
     private static @Nullable String loss(@Nullable Node node) {
         if (node == null) {
-            return "it was removed from the cluster";
+            return "the node was removed from the cluster";
         }
         NodeStatus status = node.getStatus();
         if (status.getState() != NodeStatus.State.DOWN) {
             return null;
         }
-        return status.getMessage().isEmpty() ? "it is down" : "it is down (" + status.getMessage() + ")";
+        return status.getMessage().isEmpty() ? "the node is down" : "the node is down (" + status.getMessage() + ")";
     }
 }

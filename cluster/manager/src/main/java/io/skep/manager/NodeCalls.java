@@ -11,11 +11,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings together managers that call a node, and the nodes that listen here for calls.
+ * Connects calling managers with the nodes that listen for calls on this manager.
  *
- * <p>A call is told to its node, which fetches it within {@value #PATIENCE_SECONDS} s. From then on each side gets what
- * the other sends, one message after the other: the next is taken from the sender when the receiver takes more, so
- * nothing is kept here. At most {@value #CALLS_MAX} calls are served at a time.
+ * <p>The node is notified of a call and must accept it within {@value #PATIENCE_SECONDS} s. Messages are then relayed
+ * one at a time in each direction: the next is requested only when the receiver is ready, so nothing is buffered. At
+ * most {@value #CALLS_MAX} calls are served at a time.
  */
 final class NodeCalls {
     private static final int CALLS_MAX = 1000;
@@ -29,7 +29,7 @@ final class NodeCalls {
         this.ports = ports;
     }
 
-    /** A node's stream of calls that wait. */
+    /** The stream that notifies one node of pending calls. */
     record Listener(String nodeId, ServerCallStreamObserver<WaitingCall> out) {
         private void tell(WaitingCall call) {
             synchronized (out) {
@@ -49,23 +49,24 @@ final class NodeCalls {
     }
 
     /**
-     * Tells a node that it is called.
+     * Notifies a node of a call.
      *
-     * @param caller whose next messages were not asked for yet
-     * @return null when the caller got a refusal
+     * @param caller the caller's stream, from which no further messages have been requested
+     * @return null if the call was rejected
      */
     @Nullable
     Joint call(NodeRequest first, ServerCallStreamObserver<NodeAnswer> caller) {
         Listener listener = listeners.get(first.getNodeId());
         if (listener == null) {
             caller.onError(Status.NOT_FOUND
-                    .withDescription("node " + first.getNodeId() + " does not listen here")
+                    .withDescription("node " + first.getNodeId() + " is not connected to this manager")
                     .asRuntimeException());
             return null;
         }
         if (joints.size() >= CALLS_MAX) {
             caller.onError(Status.RESOURCE_EXHAUSTED
-                    .withDescription("there are " + CALLS_MAX + " calls to nodes already; try again later")
+                    .withDescription(
+                            "too many concurrent calls to nodes: the limit is " + CALLS_MAX + "; try again later")
                     .asRuntimeException());
             return null;
         }
@@ -87,13 +88,13 @@ final class NodeCalls {
         return joint != null && joint.first.getNodeId().equals(nodeId) ? joint : null;
     }
 
-    /** One call, from both sides. */
+    /** Both sides of one relayed call. */
     final class Joint {
         private final String id;
         private final NodeRequest first;
         private final ServerCallStreamObserver<NodeAnswer> caller;
         private @Nullable ServerCallStreamObserver<NodeRequest> node;
-        /** Whether the last message of a side was passed on, but no further asked for. */
+        /** Whether a side's last message was relayed, but its next one has not been requested. */
         private boolean callerHeld;
 
         private boolean nodeHeld;
@@ -105,7 +106,7 @@ final class NodeCalls {
             this.caller = caller;
         }
 
-        /** The node has fetched the call; returns false when somebody had before. */
+        /** Accepts the call for the node; returns false if it was already accepted or has ended. */
         synchronized boolean fetched(ServerCallStreamObserver<NodeRequest> by) {
             if (over || node != null) {
                 return false;
@@ -120,7 +121,7 @@ final class NodeCalls {
 
         private synchronized void giveUp() {
             if (node == null) {
-                nodeLost("it did not fetch the call within " + PATIENCE_SECONDS + " s");
+                nodeLost("the node did not accept the call within " + PATIENCE_SECONDS + " s");
             }
         }
 
@@ -154,7 +155,7 @@ final class NodeCalls {
             }
         }
 
-        /** The node has said all. */
+        /** The node has completed its response. */
         synchronized void nodeDone() {
             if (end() && node != null) {
                 caller.onCompleted();
@@ -170,8 +171,9 @@ final class NodeCalls {
 
         synchronized void callerLost() {
             if (end() && node != null && !node.isCancelled()) {
-                node.onError(
-                        Status.CANCELLED.withDescription("the caller is gone").asRuntimeException());
+                node.onError(Status.CANCELLED
+                        .withDescription("the caller disconnected")
+                        .asRuntimeException());
             }
         }
 

@@ -10,7 +10,7 @@ import io.skep.wire.NodeRequest;
 import io.skep.wire.WaitingCall;
 import org.jspecify.annotations.Nullable;
 
-/** The RPCs through which nodes hear of calls, fetch them and answer. */
+/** The NodeCalls gRPC service, through which nodes listen for calls, accept them and respond. */
 final class NodeCallsService extends NodeCallsGrpc.NodeCallsImplBase {
     private final NodeCalls calls;
 
@@ -31,7 +31,7 @@ final class NodeCallsService extends NodeCallsGrpc.NodeCallsImplBase {
         return new Answer(Caller.current().nodeId(), (ServerCallStreamObserver<NodeRequest>) response);
     }
 
-    /** The node's side of a call. */
+    /** The node's side of a relayed call. */
     private final class Answer implements StreamObserver<NodeAnswer> {
         private final String nodeId;
         private final ServerCallStreamObserver<NodeRequest> out;
@@ -63,7 +63,7 @@ final class NodeCallsService extends NodeCallsGrpc.NodeCallsImplBase {
                 joint = found;
             } else {
                 out.onError(Status.NOT_FOUND
-                        .withDescription("no call " + message.getCallId() + " waits for this node")
+                        .withDescription("no pending call " + message.getCallId() + " for this node")
                         .asRuntimeException());
             }
         }
@@ -72,7 +72,7 @@ final class NodeCallsService extends NodeCallsGrpc.NodeCallsImplBase {
         public void onError(Throwable failure) {
             NodeCalls.Joint known = joint;
             if (known != null) {
-                known.nodeLost("its connection to the cluster broke");
+                known.nodeLost("the node lost its connection to the cluster");
             }
         }
 

@@ -17,7 +17,7 @@ import io.skep.wire.NodeCertificateStatusResponse;
 import io.skep.wire.RequestCertificate;
 import java.util.function.Supplier;
 
-/** Takes requests for node certificates and tells how they fare. */
+/** The NodeCA gRPC service, which accepts node certificate requests and reports their status. */
 final class NodeCertificateService extends NodeCAGrpc.NodeCAImplBase {
     private final Supplier<ClusterState> state;
     private final CommandRouter router;
@@ -36,7 +36,7 @@ final class NodeCertificateService extends NodeCAGrpc.NodeCAImplBase {
             IssueNodeCertificateRequest request, StreamObserver<IssueNodeCertificateResponse> response) {
         if (request.getCsr().isEmpty()) {
             response.onError(Status.INVALID_ARGUMENT
-                    .withDescription("the request for a node certificate holds no certificate signing request")
+                    .withDescription("invalid node certificate request: missing certificate signing request")
                     .asRuntimeException());
             return;
         }
@@ -76,7 +76,7 @@ final class NodeCertificateService extends NodeCAGrpc.NodeCAImplBase {
             NodeCertificateStatusRequest request, StreamObserver<NodeCertificateStatusResponse> response) {
         if (request.getNodeId().isEmpty()) {
             response.onError(Status.INVALID_ARGUMENT
-                    .withDescription("the node whose certificate is asked for is not named")
+                    .withDescription("invalid certificate status request: missing node ID")
                     .asRuntimeException());
             return;
         }

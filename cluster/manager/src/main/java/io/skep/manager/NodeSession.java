@@ -18,10 +18,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's session with this manager: until when it counts as alive, and the streams that it keeps open.
+ * One node's session on this manager: its deadline and its open streams.
  *
- * <p>Nothing is queued here. A change only marks what has to be told; the message is made of the newest state when the
- * stream can take it. So a node that does not read costs the names of what changed, and never memory without bound.
+ * <p>No messages are queued. A change only sets a dirty mark, and the message is built from the latest state when the
+ * stream is ready. A node that stops reading therefore costs only the IDs of the changed tasks, never unbounded memory.
  */
 final class NodeSession {
     private static final Duration BATCH = Duration.ofMillis(100);
@@ -66,7 +66,7 @@ final class NodeSession {
         deadlineNanos = nanos;
     }
 
-    /** Returns the connection of the node, or null when no more is known of it than that calls come over it. */
+    /** Returns the liveness of the node's connection, or null if it is not monitored. */
     @Nullable
     Link link() {
         return link;
@@ -95,13 +95,13 @@ final class NodeSession {
         link = next;
     }
 
-    /** Asks the link for how long nothing has been heard of the node. */
+    /** Samples how long the node's connection has been unresponsive. */
     synchronized void listen() {
         Link current = link;
         silentNanos = current == null ? 0 : current.silentNanos();
     }
 
-    /** Returns for how long nothing had been heard of the node when that was last asked. */
+    /** Returns how long the connection had been unresponsive at the last sample. */
     long silentNanos() {
         return silentNanos;
     }
@@ -111,19 +111,21 @@ final class NodeSession {
         MessageStream former = stream;
         stream = next;
         if (former != null) {
-            end(former.observer, Status.ABORTED.withDescription("the node opened its session anew"));
+            end(former.observer, Status.ABORTED.withDescription("replaced by a new session stream from the same node"));
         }
         next.whenReady = messages::wake;
         messages.wake();
     }
 
-    /** Begins to tell the node what to run; a former stream ends. */
+    /** Starts a new assignments stream and closes the previous one. */
     void openAssignments(ServerCallStreamObserver<AssignmentsMessage> observer) {
         AssignmentStream former = assignments;
         AssignmentStream next = new AssignmentStream(observer);
         assignments = next;
         if (former != null) {
-            end(former.observer, Status.ABORTED.withDescription("the node asked for its assignments anew"));
+            end(
+                    former.observer,
+                    Status.ABORTED.withDescription("replaced by a new assignments stream from the same node"));
         }
         observer.setOnReadyHandler(next.pump::wake);
         next.pump.wake();
@@ -134,7 +136,7 @@ final class NodeSession {
         messages.wake();
     }
 
-    /** Names that machines around the cluster may look up have changed. */
+    /** The LAN DNS names have changed. */
     void touchNames() {
         if (answersNames) {
             messages.wake();
@@ -220,7 +222,7 @@ final class NodeSession {
         }
     }
 
-    /** One stream of session messages, and the last one that went out on it. */
+    /** A session stream and the last message sent on it. */
     static final class MessageStream {
         private final ServerCallStreamObserver<SessionMessage> observer;
         private volatile Runnable whenReady = () -> {};
@@ -230,13 +232,13 @@ final class NodeSession {
         MessageStream(ServerCallStreamObserver<SessionMessage> observer) {
             this.observer = observer;
             observer.setOnReadyHandler(() -> whenReady.run());
-            // Only heartbeats that stay away end a session. With a handler, writing to a stream that is gone is no
+            // Cancelling the stream does not end the session. With a handler, writing to a cancelled stream is not an
             // error.
             observer.setOnCancelHandler(() -> {});
         }
     }
 
-    /** One stream of assignments: a complete list first, then changes, each numbered after the one before. */
+    /** An assignments stream: one complete message, then sequentially numbered incremental ones. */
     private final class AssignmentStream {
         private final ServerCallStreamObserver<AssignmentsMessage> observer;
         private final AssignmentSet set = new AssignmentSet(nodeId);

@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Those who wait for a node to change, by node: a commit costs nothing for the others. */
+/** Notifies waiters of changes to a node. Waiters are indexed by node, so a commit touches only the affected ones. */
 final class NodeWatch {
-    /** Decides on each state of the node whether the wait is over. */
+    /** Tests each state of the node to decide whether the wait is over. */
     @FunctionalInterface
     interface Condition {
         /** Called by one thread at a time, with null when there is no such node. */

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How this manager comes to take part in the cluster: it begins it, asks others to let it in, or tells them where it is
- * now. It goes on until it does, one attempt after the other, with a pause that another leader shortens.
+ * Brings this manager into the Raft cluster: bootstraps it, requests membership, or announces a changed address.
+ * Retries until it succeeds, with a delay that a leadership change cuts short.
  */
 final class Participation implements LeadershipListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Participation.class);
@@ -38,9 +38,9 @@ final class Participation implements LeadershipListener, AutoCloseable {
     private boolean closed;
 
     /**
-     * Makes it.
+     * Creates the joiner.
      *
-     * @param address host:port at which others reach this manager
+     * @param address the host:port advertised to other managers
      */
     Participation(ManagerPorts ports, CommandRouter router, String address) {
         this.ports = ports;
@@ -48,9 +48,7 @@ final class Participation implements LeadershipListener, AutoCloseable {
         this.address = address;
     }
 
-    /**
-     * Completes when this manager takes part; fails with {@link CommandException} when the cluster does not take it.
-     */
+    /** Completes when this manager has joined; fails with {@link CommandException} if the cluster rejects it. */
     CompletableFuture<Void> ready() {
         return ready;
     }
@@ -73,13 +71,13 @@ final class Participation implements LeadershipListener, AutoCloseable {
             if (failure == null) {
                 ready.complete(null);
             } else {
-                refused(CommandRouter.cause(failure));
+                refused(Causes.unwrap(failure));
             }
         });
     }
 
     private void refused(Throwable reason) {
-        LOG.warn("this manager cannot take part in the cluster: {}", text(reason));
+        LOG.warn("manager: failed to join the Raft cluster: {}", Causes.message(reason));
         ready.completeExceptionally(reason);
     }
 
@@ -93,7 +91,7 @@ final class Participation implements LeadershipListener, AutoCloseable {
                 .build();
     }
 
-    /** Asks one manager after the other, until one lets this one in. */
+    /** Tries each manager in turn until one accepts this one. */
     private void join(List<String> addresses, int index) {
         Member self = self();
         if (self != null && self.voter()) {
@@ -115,15 +113,15 @@ final class Participation implements LeadershipListener, AutoCloseable {
         } else if (failure instanceof CommandException refusal && refusal.code() != CommandException.Code.UNAVAILABLE) {
             refused(refusal);
         } else {
-            LOG.info("manager {} did not let this one join: {}", addresses.get(index), text(failure));
+            LOG.info(
+                    "manager: failed to join the Raft cluster through {}: {}",
+                    addresses.get(index),
+                    Causes.message(failure));
             join(addresses, index + 1);
         }
     }
 
-    /**
-     * Asks the others for a place among them, once around, as long as none of them says yes. A manager that has its
-     * place loses nothing by it.
-     */
+    /** Requests membership from each other manager once, until one accepts. Harmless for a current member. */
     void askAgain() {
         List<String> others = ports.consensus().members().stream()
                 .filter(member -> !member.nodeId().equals(ports.consensus().selfId()))
@@ -151,7 +149,10 @@ final class Participation implements LeadershipListener, AutoCloseable {
                 .whenCompleteAsync(
                         (executed, failure) -> {
                             if (failure != null) {
-                                LOG.info("manager {} has no place for this one: {}", asked, text(failure));
+                                LOG.info(
+                                        "manager: failed to rejoin the Raft cluster through {}: {}",
+                                        asked,
+                                        Causes.message(failure));
                             }
                             ask(others, failure == null ? others.size() : index + 1);
                         },
@@ -179,7 +180,7 @@ final class Participation implements LeadershipListener, AutoCloseable {
         return null;
     }
 
-    /** Waits for a leader; a manager that moved tells it where it is now. */
+    /** Waits for a leader, then reports this manager's address if it has changed. */
     private void tellAddress() {
         var _ = router.read()
                 .thenCompose(state -> {
@@ -192,7 +193,7 @@ final class Participation implements LeadershipListener, AutoCloseable {
                 })
                 .whenComplete((told, failure) -> {
                     if (failure != null) {
-                        LOG.info("waiting for the other managers: {}", text(CommandRouter.cause(failure)));
+                        LOG.info("manager: waiting for a Raft leader: {}", Causes.message(failure));
                         pause(this::tellAddress);
                     }
                 });
@@ -208,7 +209,7 @@ final class Participation implements LeadershipListener, AutoCloseable {
         try {
             var _ = ports.executor().schedule(this::goOn, PAUSE.toNanos(), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopped before taking part in the cluster");
+            LOG.debug("manager: stopped before joining the Raft cluster");
         }
     }
 
@@ -232,10 +233,6 @@ final class Participation implements LeadershipListener, AutoCloseable {
             }
         }
         ports.executor().execute(this::goOn);
-    }
-
-    private static String text(Throwable reason) {
-        return reason instanceof CommandException refusal ? refusal.text() : reason.toString();
     }
 
     @Override

@@ -2,7 +2,7 @@ package io.skep.manager;
 
 import io.grpc.Channel;
 
-/** The port through which a manager calls the others. Methods never block; safe for use by many threads. */
+/** Provides gRPC channels to other managers. Never blocks. Thread-safe. */
 @FunctionalInterface
 public interface PeerChannels {
     /**

@@ -3,27 +3,27 @@ package io.skep.manager;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The port through which a manager asks the machine of another one for a sign of life. It is the kernel there that
- * answers, so a program that hangs is told from a machine that is gone, at once and however long a connection to it has
- * been interrupted. Never blocks.
+ * Checks whether another manager's host is reachable by opening a TCP connection. The remote kernel responds, so this
+ * immediately distinguishes a hung process from a dead host, however long existing connections have been interrupted.
+ * Never blocks.
  */
 @FunctionalInterface
 public interface PeerProbe {
-    /** What became of a connection that was tried. */
+    /** The result of a connection attempt. */
     enum Answer {
-        /** The machine takes connections for the manager. */
+        /** The manager's port accepted the connection. */
         ACCEPTED,
-        /** The machine is there, and no manager runs on it. */
+        /** The host is up, but no manager is listening. */
         REFUSED,
-        /** Nobody answered in time. */
+        /** The connection attempt timed out. */
         NONE
     }
 
     /**
-     * Tries a new connection, and ends it without a word.
+     * Opens a connection and closes it without sending anything.
      *
      * @param address host:port
-     * @return completed within about a second; never fails
+     * @return completes within about a second; never fails
      */
     CompletableFuture<Answer> probe(String address);
 }

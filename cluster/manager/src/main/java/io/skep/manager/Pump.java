@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A task that runs after each wake, never beside itself, and not more often than once in an interval. Wakes that come
- * before it runs are one.
+ * A task that runs after each wake-up, never concurrently with itself and at most once per interval. Wake-ups before a
+ * run are coalesced.
  */
 final class Pump {
     private static final Logger LOG = LoggerFactory.getLogger(Pump.class);
@@ -45,7 +45,7 @@ final class Pump {
             }
         } catch (RejectedExecutionException e) {
             waiting = false;
-            LOG.debug("stopping: nothing is sent any more");
+            LOG.debug("dispatcher: stopping, send not scheduled");
         }
     }
 
@@ -57,7 +57,7 @@ final class Pump {
             try {
                 ports.executor().execute(this::run);
             } catch (RejectedExecutionException e) {
-                LOG.debug("stopping: nothing is sent any more");
+                LOG.debug("dispatcher: stopping, send not scheduled");
             }
         }
     }
@@ -74,7 +74,7 @@ final class Pump {
         try {
             task.run();
         } catch (RuntimeException e) {
-            LOG.error("a message could not be sent", e);
+            LOG.error("dispatcher: failed to send message", e);
         } finally {
             synchronized (this) {
                 running = false;

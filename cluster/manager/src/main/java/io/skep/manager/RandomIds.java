@@ -4,7 +4,7 @@ import io.skep.certs.Identifiers;
 import io.skep.control.IdSource;
 import java.security.SecureRandom;
 
-/** Ids and random bytes that nobody can guess; safe for use by many threads. */
+/** Generates cryptographically secure IDs and random bytes. Thread-safe. */
 public final class RandomIds implements IdSource {
     private final SecureRandom random = new SecureRandom();
 

@@ -10,7 +10,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers calls whose outcome comes later, when the method that took them has long returned. */
+/** Completes gRPC calls from futures, after the service method has returned. */
 final class Replies {
     private static final Logger LOG = LoggerFactory.getLogger(Replies.class);
 
@@ -40,20 +40,20 @@ final class Replies {
         });
     }
 
-    /** Makes it no error to answer a caller that is gone. Must be called before the method of the service returns. */
+    /** Permits responding to a cancelled call. Must be called before the service method returns. */
     static void expectCancellation(StreamObserver<?> response) {
         ((ServerCallStreamObserver<?>) response).setOnCancelHandler(() -> {});
     }
 
     /** Returns the status that tells a node why its call failed. */
     static StatusRuntimeException status(Throwable failure) {
-        return switch (CommandRouter.cause(failure)) {
+        return switch (Causes.unwrap(failure)) {
             case CommandException refusal -> Statuses.refusal(refusal);
             case StatusRuntimeException status -> status;
             case Throwable other -> {
-                LOG.error("a call failed inside this manager", other);
+                LOG.error("rpc: internal error", other);
                 yield Status.UNKNOWN
-                        .withDescription("the call failed inside the manager: " + other)
+                        .withDescription("internal error in the manager: " + Causes.message(other))
                         .asRuntimeException();
             }
         };

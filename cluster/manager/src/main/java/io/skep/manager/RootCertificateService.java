@@ -12,7 +12,7 @@ import io.skep.wire.GetUnlockKeyRequest;
 import io.skep.wire.GetUnlockKeyResponse;
 import java.util.function.Supplier;
 
-/** Hands out the root certificate to anyone and the unlock key to managers. */
+/** The CA gRPC service, which serves the root CA certificate to anyone and the unlock key to managers. */
 final class RootCertificateService extends CAGrpc.CAImplBase {
     /** The unlock keys of a cluster carry this subsystem, those of its networks others. */
     private static final String UNLOCK_SUBSYSTEM = "swarm-manager";
@@ -56,6 +56,6 @@ final class RootCertificateService extends CAGrpc.CAImplBase {
     }
 
     static Status notReady() {
-        return Status.ABORTED.withDescription("this manager has not received the cluster's state yet");
+        return Status.ABORTED.withDescription("this manager has not received the cluster state yet");
     }
 }

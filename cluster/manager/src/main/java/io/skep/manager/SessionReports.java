@@ -1,6 +1,5 @@
 package io.skep.manager;
 
-import io.skep.control.CommandException;
 import io.skep.wire.Command;
 import io.skep.wire.ReportSessions;
 import java.time.Duration;
@@ -18,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the leader which nodes have a live session here: twice in the heartbeat period of nodes, but no more often than
- * every second and no less often than every 2.5 s, and at once when one was lost. The leader takes a node for lost
- * after three heartbeat periods without such a word. One report is on its way at a time.
+ * Reports the nodes with a live session on this manager to the leader: twice per heartbeat period, clamped to an
+ * interval of 1 to 2.5 s, and immediately when a node is lost. The leader considers a node lost after three heartbeat
+ * periods without a report. At most one report is in flight.
  */
 final class SessionReports implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionReports.class);
@@ -39,9 +38,9 @@ final class SessionReports implements AutoCloseable {
     private boolean closed;
 
     /**
-     * Makes it.
+     * Creates the reporter.
      *
-     * @param onUnheard called when no leader took a report in time: the leader takes the nodes for lost by now
+     * @param onUnheard called if no leader accepted a report in time, by when the nodes count as lost
      */
     SessionReports(
             ManagerPorts ports,
@@ -82,7 +81,7 @@ final class SessionReports implements AutoCloseable {
         try {
             alarm = ports.executor().schedule(this::report, delay.toNanos(), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopping: no more reports of sessions");
+            LOG.debug("dispatcher: stopping, session report not scheduled");
         }
     }
 
@@ -117,8 +116,8 @@ final class SessionReports implements AutoCloseable {
 
     private void reported(Set<String> gone, @Nullable Throwable failure) {
         if (failure != null) {
-            String reason = failure instanceof CommandException refusal ? refusal.text() : failure.toString();
-            LOG.debug("the sessions could not be reported and are reported again: {}", reason);
+
+            LOG.debug("dispatcher: failed to report sessions to the leader, retrying: {}", Causes.message(failure));
             onUnheard.run();
         }
         Duration interval = interval();

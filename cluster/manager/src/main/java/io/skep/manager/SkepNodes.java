@@ -3,7 +3,7 @@ package io.skep.manager;
 import io.grpc.Context;
 import io.grpc.Metadata;
 
-/** What a Skep node says about itself in the metadata of its calls, where a stock engine says nothing. */
+/** Reads the gRPC metadata that Skep nodes send about themselves. Docker Engines send none. */
 final class SkepNodes {
     /** Version of the Skep node. Only nodes that send it may become managers. */
     static final Metadata.Key<String> VERSION = Metadata.Key.of("skep-node", Metadata.ASCII_STRING_MARSHALLER);

@@ -21,17 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Status reports of tasks on their way to the leader, gathered from all nodes.
+ * Batches the task status updates of all nodes and forwards them to the leader.
  *
- * <p>All that came in a tenth of a second goes to the leader as one command, up to {@value #TOGETHER_MAX} statuses, and
- * one command is on its way at a time: so reports do not overtake each other, and the leader takes a step for many
- * nodes instead of for each. Only the newest status of a task is kept while it waits. Agents are told at once that a
- * report was taken; should it be lost in the end, their sessions end and they report everything again.
+ * <p>The updates of 100 ms, up to {@value #TOGETHER_MAX} statuses, form one command, and only one command is in flight.
+ * Updates therefore stay in order, and the leader handles many nodes in one step. Only the latest queued status of a
+ * task is kept. Updates are acknowledged immediately; if a batch is lost, the affected sessions are closed and their
+ * agents resend everything.
  *
- * <p>At most {@value #WAITING_MAX} statuses wait, or one report of any size. Agents that report more then get their
- * answer, one after the other, when there is room, and are refused when that takes longer than {@link #PATIENCE}; an
- * agent waits for the answer before it reports again. One lock guards it all; it is not held while a command is sent or
- * an agent answered.
+ * <p>At most {@value #WAITING_MAX} statuses are queued, or one update of any size. Further updates are acknowledged in
+ * order as space becomes available, or rejected after {@link #PATIENCE}; an agent waits for the response before it
+ * sends more. One lock guards all state, and is not held while sending a command or a response.
  */
 final class StatusReports {
     private static final Logger LOG = LoggerFactory.getLogger(StatusReports.class);
@@ -62,15 +61,6 @@ final class StatusReports {
         this.router = router;
         this.drop = drop;
         this.pump = new Pump(ports, BATCH, this::send);
-    }
-
-    /** Returns how many statuses a command reports. */
-    static int count(Command command) {
-        int count = 0;
-        for (NodeReport node : command.getReportTaskStatus().getNodesList()) {
-            count += node.getUpdatesCount();
-        }
-        return count;
     }
 
     /** Takes the statuses that a node reports; completes when it has, or fails with the status to answer. */
@@ -113,7 +103,7 @@ final class StatusReports {
             long delay = deadline - ports.ticker().nanoTime();
             var _ = ports.executor().schedule(this::expire, delay, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopping: agents go to another manager");
+            LOG.debug("dispatcher: stopping, status update timeout not scheduled");
         }
     }
 
@@ -132,7 +122,7 @@ final class StatusReports {
         for (Offer offer : expired) {
             offer.taken()
                     .completeExceptionally(Status.RESOURCE_EXHAUSTED
-                            .withDescription("too many task statuses wait for the leader")
+                            .withDescription("too many task status updates are queued for the leader")
                             .asRuntimeException());
         }
     }
@@ -187,7 +177,8 @@ final class StatusReports {
         taken.forEach(offer -> offer.taken().complete(null));
         if (failure != null) {
             LOG.info(
-                    "the task statuses of {} nodes are lost, they must report anew: {}",
+                    "dispatcher: failed to forward task status updates of {} nodes, closing their sessions so that they"
+                            + " resend: {}",
                     sessions.size(),
                     Replies.status(failure).getMessage());
             Status status = Status.ABORTED.withDescription("node must disconnect");

@@ -7,10 +7,10 @@ import io.skep.control.CommandException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refusals of commands as gRPC statuses and back.
+ * Converts command rejections to and from gRPC statuses.
  *
- * <p>Between managers a refusal carries a trailer that says so. Any other failure of a call (a lost connection, a
- * leader that lost its office) is no answer, and the caller asks again.
+ * <p>Between managers, a trailer marks a rejection as final. Any other RPC failure, such as a lost connection or lost
+ * leadership, is retried by the caller.
  */
 final class Statuses {
     private static final Metadata.Key<String> REFUSED =
@@ -23,14 +23,14 @@ final class Statuses {
         return status(refusal).asRuntimeException();
     }
 
-    /** Returns the status that tells another manager: this is the answer, do not ask again. */
+    /** Returns a status that another manager treats as final and does not retry. */
     static StatusRuntimeException answer(CommandException refusal) {
         Metadata trailers = new Metadata();
         trailers.put(REFUSED, "1");
         return status(refusal).asRuntimeException(trailers);
     }
 
-    /** Returns the refusal that another manager answered with, or null when the failure is no answer. */
+    /** Returns the rejection in another manager's response, or null if the failure is retryable. */
     static @Nullable CommandException answerIn(StatusRuntimeException failure) {
         Metadata trailers = failure.getTrailers();
         if (trailers == null || !trailers.containsKey(REFUSED)) {

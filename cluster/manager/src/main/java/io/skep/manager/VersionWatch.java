@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Tells when the local state has reached a version. */
+/** Notifies waiters when the local state reaches a given version. */
 final class VersionWatch {
     private static final CompletableFuture<Void> REACHED = CompletableFuture.completedFuture(null);
 

@@ -11,8 +11,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs each task on a virtual thread of its own, at once or when one timer thread says that it is due. A delayed task
- * that is cancelled is forgotten at once; one that has begun is not interrupted.
+ * A scheduled executor that runs each task on its own virtual thread, with one timer thread for delays. A cancelled
+ * task is removed immediately; a running task is not interrupted.
  */
 final class VirtualThreads extends AbstractExecutorService implements ScheduledExecutorService {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -36,17 +36,17 @@ final class VirtualThreads extends AbstractExecutorService implements ScheduledE
 
     @Override
     public <V> ScheduledFuture<V> schedule(Callable<V> callable, long delay, TimeUnit unit) {
-        throw new UnsupportedOperationException("delayed tasks have no result");
+        throw new UnsupportedOperationException("scheduling a Callable is not supported");
     }
 
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable command, long initialDelay, long period, TimeUnit unit) {
-        throw new UnsupportedOperationException("a task that repeats schedules itself anew");
+        throw new UnsupportedOperationException("periodic tasks are not supported; reschedule the task instead");
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable command, long initialDelay, long delay, TimeUnit unit) {
-        throw new UnsupportedOperationException("a task that repeats schedules itself anew");
+        throw new UnsupportedOperationException("periodic tasks are not supported; reschedule the task instead");
     }
 
     @Override

@@ -11,15 +11,15 @@ import javax.net.ssl.SSLSessionContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS of a server that takes clients for such of HTTP/2 when they name no protocol. A Docker Engine 20.10 names
- * none from the moment it has renewed its certificate, and gRPC would end each of its connections.
+ * A server TLS context that assumes HTTP/2 for clients that offer no ALPN protocol. Docker Engine 20.10 offers none
+ * once it has renewed its certificate, and gRPC would close all its connections.
  */
 final class WithoutProtocolName extends SslContext {
     private static final List<@Nullable String> PROTOCOLS = Arrays.asList(ApplicationProtocolNames.HTTP_2, null);
 
     private final SslContext context;
 
-    /** @param context does the work */
+    /** Wraps a server context. */
     WithoutProtocolName(SslContext context) {
         this.context = context;
     }

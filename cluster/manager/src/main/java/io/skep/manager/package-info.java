@@ -1,4 +1,4 @@
-/** What a manager serves to nodes: certificate authority, dispatcher, log broker; and who leads. */
+/** The manager: assembles the CA, dispatcher, log broker, relays and leader into one gRPC server. */
 @NullMarked
 package io.skep.manager;
 

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** What a node is told, and when. */
+/** Tests which assignment changes a node receives, and when. */
 class AssignmentSetTest {
     private ClusterState state = ClusterState.empty();
     private final AssignmentSet set = new AssignmentSet("n");

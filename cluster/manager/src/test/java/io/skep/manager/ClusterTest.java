@@ -40,7 +40,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three managers that agree over real connections and files, and what is left when one is lost. */
+/** Tests three managers with real connections and files, including the loss of one. */
 class ClusterTest {
     private TestCluster cluster;
     private Manager first;

@@ -25,7 +25,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A whole manager on the thread of the test, in time that the test lets pass. */
+/** Tests a whole manager on the test thread under virtual time. */
 class ControlPlaneTest {
     private static final String SELF = "self";
 

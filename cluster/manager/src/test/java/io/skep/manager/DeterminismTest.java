@@ -23,11 +23,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The classes that the simulation runs neither wait nor make threads, and take time, chance and order only from their
- * ports. Read from their compiled form, so that nothing is overlooked.
+ * Checks that the simulated classes neither block nor start threads, and get time, randomness and ordering only from
+ * injected dependencies. Inspects the class files, including subpackages, so that nothing is missed.
  */
 class DeterminismTest {
-    /** What belongs to the ports as they are in production, and may do all of it. */
+    /** The production I/O classes, which the simulation replaces and which are exempt. */
     private static final Pattern SHELL =
             Pattern.compile("(Manager|NodeCaller|ImageCarrier|NettyPeers|GrpcRaftTransport|VirtualThreads|RandomIds"
                     + "|CertificateSigner|CallerFilter|KernelLinks|ManagerTls|RaftConsensus)(\\$.*)?\\.class");
@@ -61,17 +61,17 @@ class DeterminismTest {
             .map(Pattern::compile)
             .toList();
 
-    /** What would break the rule if it were used in another way. */
+    /** Uses of forbidden members that are deterministic in their context. */
     private static final Set<String> HARMLESS = Set.of(
-            // It is asked whether it holds a task, and never gone through.
-            "io/skep/control/Scheduler uses java/util/IdentityHashMap.<init>()V");
+            // Used for lookups only, never iterated.
+            "Scheduler uses java/util/IdentityHashMap.<init>()V");
 
     @Test
     void whatIsSimulatedWaitsForNothing() throws Exception {
         List<String> found = new ArrayList<>();
         int classes = 0;
-        for (Class<?> room : List.of(ControlPlane.class, ControlLoop.class, Store.class)) {
-            for (ClassModel model : classesBeside(room)) {
+        for (Class<?> module : List.of(ControlPlane.class, ControlLoop.class, Store.class)) {
+            for (ClassModel model : classesBeside(module)) {
                 classes++;
                 inspect(model, found);
             }
@@ -85,7 +85,7 @@ class DeterminismTest {
             if (entry instanceof MemberRefEntry member) {
                 String used = member.owner().asInternalName() + "."
                         + member.name().stringValue() + member.type().stringValue();
-                String sentence = model.thisClass().asInternalName() + " uses " + used;
+                String sentence = model.thisClass().asSymbol().displayName() + " uses " + used;
                 if (!HARMLESS.contains(sentence)
                         && FORBIDDEN.stream()
                                 .anyMatch(each -> each.matcher(used).matches())) {
@@ -96,8 +96,8 @@ class DeterminismTest {
     }
 
     private static List<ClassModel> classesBeside(Class<?> one) throws Exception {
-        URI place = one.getProtectionDomain().getCodeSource().getLocation().toURI();
-        Path path = Path.of(place);
+        URI location = one.getProtectionDomain().getCodeSource().getLocation().toURI();
+        Path path = Path.of(location);
         if (Files.isDirectory(path)) {
             return parse(path, one);
         }
@@ -108,8 +108,8 @@ class DeterminismTest {
 
     private static List<ClassModel> parse(Path root, Class<?> one) throws IOException {
         List<ClassModel> models = new ArrayList<>();
-        Path room = root.resolve(one.getPackageName().replace('.', '/'));
-        try (Stream<Path> files = Files.list(room)) {
+        Path directory = root.resolve(one.getPackageName().replace('.', '/'));
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted().toList()) {
                 String name = file.getFileName().toString();
                 if (name.endsWith(".class") && !SHELL.matcher(name).matches()) {

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sessions, heartbeats, assignments and reports as a stock agent uses them. */
+/** Tests sessions, heartbeats, assignments and status updates as a Docker agent uses them. */
 class DispatcherTest {
     private static final Duration HEARTBEAT = Duration.ofSeconds(5);
     private static final Duration SHORT_HEARTBEAT = Duration.ofSeconds(1);

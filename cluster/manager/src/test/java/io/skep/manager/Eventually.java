@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Waits for the state of a manager to become as wanted, commit by commit. */
+/** Waits until a manager's state satisfies a condition, checking after each commit. */
 final class Eventually {
     private static final int PATIENCE_SECONDS = 20;
 

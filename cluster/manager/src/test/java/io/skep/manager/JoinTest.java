@@ -40,7 +40,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How nodes come to certificates, and who may call what. */
+/** Tests certificate issuance and RPC authorization. */
 class JoinTest {
     private TestCluster cluster;
     private Manager manager;

@@ -29,10 +29,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Managers for real engines to join, led by lines on standard input. Arguments: address of this machine as the engines
- * see it, and how many managers. Lines: {@code tokens}, {@code nodes}, {@code node ID}, {@code tasks}, {@code create
- * NAME REPLICAS COMMAND…}, {@code remove NAME}, {@code availability ID active|pause|drain}, {@code promote ID},
- * {@code forget ID}, {@code logs NAME}, {@code leader}, {@code crash} (the leader), {@code quit}.
+ * Runs managers for real engines to join, controlled through standard input. Arguments: this host's address as seen by
+ * the engines, and the number of managers. Commands: {@code tokens}, {@code nodes}, {@code node ID}, {@code tasks},
+ * {@code create NAME REPLICAS COMMAND…}, {@code remove NAME}, {@code availability ID active|pause|drain},
+ * {@code promote ID}, {@code forget ID}, {@code logs NAME}, {@code leader}, {@code crash} (the leader), {@code quit}.
  */
 final class LabManagers {
     private static final PrintStream OUT = System.out;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The leader's decisions on a log that the test holds up and takes away. */
+/** Tests the leader with a log whose commits the test can delay and whose leadership it can revoke. */
 class LeaderRuntimeTest {
     private final RandomIds ids = new RandomIds();
     private final Store store = new Store();

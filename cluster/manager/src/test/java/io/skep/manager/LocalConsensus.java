@@ -11,7 +11,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** A log without other managers, which a test can hold up and depose. Applies entries on the thread that lets them. */
+/**
+ * A single-node log whose commits a test can delay and whose leadership it can revoke. Applies entries on the thread
+ * that releases them.
+ */
 final class LocalConsensus implements Consensus {
     private record Held(ByteString entry, CompletableFuture<Long> outcome) {}
 

@@ -23,7 +23,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Lines wait at their node, not in the manager, while nobody takes them. */
+/** Tests that a slow subscriber makes log messages wait on the node, not in the manager. */
 class LogFlowTest {
     private static final String NODE = "node";
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Calls to a node through a manager that does not hold its session. */
+/** Tests calling a node through a manager that does not hold its session. */
 class NodeCallsTest {
     private static final int PATIENCE_SECONDS = 20;
     private static final ByteString PIECE = ByteString.copyFrom(new byte[64 << 10]);
@@ -136,7 +136,7 @@ class NodeCallsTest {
                         // The first message is still there.
                     }
                 })
-                .hasMessageContaining("the caller is gone");
+                .hasMessageContaining("the caller disconnected");
     }
 
     @Test
@@ -147,7 +147,7 @@ class NodeCallsTest {
 
         node.cancel("power is out", null);
 
-        assertThatThrownBy(call::read).hasMessageContaining("its connection to the cluster broke");
+        assertThatThrownBy(call::read).hasMessageContaining("the node lost its connection to the cluster");
     }
 
     @Test
@@ -158,7 +158,7 @@ class NodeCallsTest {
         var call = caller.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
 
         // No heartbeats come.
-        assertThatThrownBy(call::read).hasMessageContaining("it is down (heartbeat failure)");
+        assertThatThrownBy(call::read).hasMessageContaining("the node is down (heartbeat failure)");
     }
 
     @Test
@@ -182,7 +182,7 @@ class NodeCallsTest {
             other.join(TestCluster.workerToken(asked));
             var stolen = NodeCallsGrpc.newBlockingV2Stub(other.channel()).answer();
             stolen.write(NodeAnswer.newBuilder().setCallId(id).build());
-            assertThatThrownBy(stolen::read).hasMessageContaining("no call " + id + " waits for this node");
+            assertThatThrownBy(stolen::read).hasMessageContaining("no pending call " + id + " for this node");
         }
         assertThat(fetch(id).read().getNodeId()).isEqualTo(worker.nodeId());
         assertThat(caller.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isNotNull();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Workers of other platforms than this machine's: what they tell is kept, and tasks go where their image runs. */
+/** Tests workers of other platforms: their descriptions are stored, and tasks are scheduled where their image runs. */
 class PlatformsTest {
     private static final int REPLICAS = 4;
 

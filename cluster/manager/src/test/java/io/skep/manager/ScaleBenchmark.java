@@ -61,14 +61,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures what tasks cost a manager, without any network: a service is created, its tasks run on many nodes, it is
- * removed. Run by {@code bin/benchmark scale}; figures are printed, never asserted.
+ * Measures a manager's cost per task, without a network: creates a service, runs its tasks on many nodes and removes
+ * it. Run by {@code bin/benchmark scale}; results are printed, never asserted.
  *
- * <p>The parts are those of a leader: commands and {@link ControlLoop} on a {@link Transaction}, its encoded entry, the
- * {@link Store} that applies it, an {@link AssignmentSet} for each node and the bytes of its messages. The log is a
- * list of one entry. A second store applies each entry as a follower does, and is measured on its own. Nodes report
- * five statuses for each task, those of one node that are due in one command, and the next only when the last was
- * taken. All runs on one thread, in a time that is counted and not waited for.
+ * <p>Covers the leader's path: commands and the {@link ControlLoop} on a {@link Transaction}, the encoded entry, the
+ * {@link Store} that applies it, and an {@link AssignmentSet} per node with its serialized messages. The log holds one
+ * entry. A second store applies each entry as a follower and is measured separately. Nodes report five statuses per
+ * task; a node sends all its due statuses in one command, and the next only after that was accepted. Everything runs on
+ * one thread in virtual time.
  */
 final class ScaleBenchmark {
     /** As {@link LeaderRuntime} and {@link StatusReports} have them. */
@@ -86,7 +86,7 @@ final class ScaleBenchmark {
     private static final OperatingSystemMXBean MACHINE =
             (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
-    /** A task as its node sees it: which of the statuses it reports next. */
+    /** A task on its node, with the next status to report. */
     private static final class Run {
         final String taskId;
         int next;
@@ -295,7 +295,7 @@ final class ScaleBenchmark {
         int statuses = 0;
         while (!commands.isEmpty() && asked.size() < COMMANDS_PER_STEP_MAX && statuses < STATUSES_PER_STEP_MAX) {
             Command next = commands.remove();
-            statuses += StatusReports.count(next);
+            statuses += LeaderRuntime.statusCount(next);
             asked.add(next);
         }
         statusesWaiting -= statuses;

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How long sessions live and how long their reports wait, in time that the test lets pass. */
+/** Tests session timeouts and status update backpressure under virtual time. */
 class SessionsInTimeTest {
     private static final Duration PERIOD = Duration.ofSeconds(5);
 
@@ -77,7 +77,7 @@ class SessionsInTimeTest {
                         e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.NOT_FOUND));
     }
 
-    /** A connection whose other side is there until it is not. */
+    /** A connection that is alive until the test interrupts it. */
     private final class TestLink implements Link {
         private boolean open = true;
         private long heardNanos = -1;

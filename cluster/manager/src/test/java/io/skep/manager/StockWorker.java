@@ -50,11 +50,11 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** A worker that does what a stock engine does, call by call and over real TLS, when the test says so. */
+/** A worker that makes the same RPCs as a Docker Engine, over real TLS, one at a time as the test directs. */
 final class StockWorker implements AutoCloseable {
     private static final int PATIENCE_SECONDS = 15;
 
-    /** What came on a stream, and how it ended. */
+    /** The messages and final status of a stream. */
     static final class Received<T> {
         private record Item<T>(
                 @Nullable T message, @Nullable Throwable failure) {}

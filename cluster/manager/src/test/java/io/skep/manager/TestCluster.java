@@ -34,7 +34,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A cluster of managers in this process, on addresses of one host, with certificates of a root made for it. */
+/** An in-process cluster of managers on one host, with its own root CA. */
 final class TestCluster implements AutoCloseable {
     static final RandomIds IDS = new RandomIds();
     private static final java.time.Duration PATIENCE = java.time.Duration.ofSeconds(20);
@@ -53,7 +53,7 @@ final class TestCluster implements AutoCloseable {
         }
     };
 
-    /** One manager: what it needs to start again. */
+    /** The data needed to restart one manager. */
     record Member(String nodeId, TlsIdentity identity, String address, Path directory) {}
 
     final String clusterId = IDS.nextId();

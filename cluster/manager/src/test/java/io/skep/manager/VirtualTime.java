@@ -19,8 +19,8 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Time that passes only when a test says so, and the tasks that are due in it: on the thread of the test, in the order
- * of their times and then of their coming.
+ * A clock and executor that advance only when the test says so. Due tasks run on the test thread, ordered by time and
+ * then by submission.
  */
 final class VirtualTime extends AbstractExecutorService implements ScheduledExecutorService, InstantSource {
     /** By how much the time of day is off. */

@@ -5,9 +5,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** One directory of files: what the log needs of a file system, so that tests can put a failing one in its place. */
+/** The file system operations that Raft storage needs on one directory. Tests substitute a disk that fails. */
 interface Disk extends Closeable {
-    /** Names it in messages to the operator. */
+    /** Returns the path of a file for operator messages. */
     String describe(String name);
 
     List<String> list() throws IOException;
@@ -17,12 +17,12 @@ interface Disk extends Closeable {
 
     DiskFile open(String name) throws IOException;
 
-    /** Gives a file another name, at once or not at all; replaces a file of that name. */
+    /** Renames a file atomically, replacing any file with the new name. */
     void rename(String from, String to) throws IOException;
 
     void delete(String name) throws IOException;
 
-    /** Returns once names made, changed and deleted so far survive a loss of power. */
+    /** Makes all earlier creations, renames and deletions durable. */
     void syncDirectory() throws IOException;
 
     @Override
@@ -35,12 +35,12 @@ interface Disk extends Closeable {
         /** Reads until the buffer is full or the file ends; returns the number of bytes. */
         int read(long position, ByteBuffer into) throws IOException;
 
-        /** Writes the whole buffer behind the last byte. */
+        /** Appends the whole buffer. */
         void append(ByteBuffer bytes) throws IOException;
 
         void truncate(long size) throws IOException;
 
-        /** Returns once content and size survive a loss of power. */
+        /** Makes the content and size durable. */
         void sync() throws IOException;
 
         @Override

@@ -13,10 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Does what the core wants of the disk, in the order of its issue. All writes that wait are made together and synced
- * once. Used by one thread.
- */
+/** Executes the core's disk effects in order. Pending writes share one fsync. Not thread-safe. */
 final class DiskWorker implements AutoCloseable {
     private final LogFiles log;
     private final SnapshotFiles snapshots;
@@ -32,7 +29,7 @@ final class DiskWorker implements AutoCloseable {
         this.snapshots = snapshots;
     }
 
-    /** Does all of it; returns what the core is to hear. */
+    /** Executes the effects and returns the resulting inputs for the core. */
     List<Input> perform(List<DiskEffect> effects) {
         for (DiskEffect effect : effects) {
             if (!(effect instanceof Persist)) {
@@ -113,7 +110,7 @@ final class DiskWorker implements AutoCloseable {
             }
             SnapshotFiles.Writer writer = receiving;
             if (writer == null || !writer.meta().equals(meta)) {
-                throw new IOException("chunk " + chunk.chunk() + " came without those before it");
+                throw new IOException("snapshot chunk " + chunk.chunk() + " arrived without the preceding chunks");
             }
             writer.write(chunk.data().toByteArray(), 0, chunk.data().size());
             if (chunk.last()) {

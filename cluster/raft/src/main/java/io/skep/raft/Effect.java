@@ -10,44 +10,45 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What the core wants done. */
+/** An action that the Raft core requests from its runtime. */
 sealed interface Effect {
     record Send(String to, String address, RaftMessage message) implements Effect {}
 
-    /** A line for the operator. */
+    /** A log message for the operator. */
     record Note(boolean warning, String text) implements Effect {}
 
-    /** Work for the disk, to be done in the order of its issue. */
+    /** A disk operation. These must be executed in order. */
     sealed interface DiskEffect extends Effect {}
 
     /**
-     * A write, answered by Persisted once it is on stable storage, together with others if it may be.
+     * Writes hard state and entries. Confirmed by Persisted once on stable storage, possibly together with other
+     * writes.
      *
-     * @param epoch after a write of an epoch failed, all later ones of the epoch are to be left undone
+     * @param epoch after a write fails, all later writes of the same epoch must be skipped
      */
     record Persist(long sequence, long epoch, @Nullable RaftHardState hardState, List<RaftEntry> entries)
             implements DiskEffect {}
 
-    /** Log entries up to an index, and all snapshots but these, may be deleted. */
+    /** Permits deleting the log entries up to an index, and all snapshots except the listed ones. */
     record Compact(long upTo, Set<Long> snapshots) implements DiskEffect {}
 
     record ReadChunk(String peer, long index, int chunk) implements DiskEffect {}
 
-    /** The last chunk makes the snapshot last, and the log begin anew behind it. */
+    /** Writes a received snapshot chunk. The last chunk makes the snapshot durable and resets the log to follow it. */
     record WriteChunk(RaftSnapshotMeta meta, int chunk, ByteString data, boolean last) implements DiskEffect {}
 
     record Rewrite(long ticket, RaftLogStart start, List<RaftEntry> entries) implements DiskEffect {}
 
-    /** Work for the state machine and its users, to be done in the order of its issue. */
+    /** An operation on the state machine or a notification of its clients. These must be executed in order. */
     sealed interface MachineEffect extends Effect {}
 
-    /** Entries to apply, answered by Applied. */
+    /** Applies committed entries. Confirmed by Applied. */
     record Apply(List<RaftEntry> entries) implements MachineEffect {}
 
-    /** The state is to be replaced by that of a snapshot, answered by Applied. */
+    /** Replaces the state with a snapshot. Confirmed by Applied. */
     record Restore(long index) implements MachineEffect {}
 
-    /** The state as it is now is to be kept, answered by SnapshotTaken or SnapshotFailed. */
+    /** Snapshots the current state. Followed by SnapshotTaken or SnapshotFailed. */
     record TakeSnapshot(RaftSnapshotMeta meta) implements MachineEffect {}
 
     record Completed(long ticket, long index) implements MachineEffect {}

@@ -14,9 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * A real directory, readable by its owner alone where the file system knows owners, and locked against other processes.
- */
+/** A real directory, locked against other processes and, on POSIX file systems, accessible only to its owner. */
 final class FileDisk implements Disk {
     private static final String LOCK = "lock";
     private static final boolean POSIX =
@@ -36,7 +34,7 @@ final class FileDisk implements Disk {
             lockFile.close();
             throw new RaftStorageException(
                     RaftStorageException.Reason.IN_USE,
-                    directory + " is used by another process: stop it, or give this one a data root of its own");
+                    directory + " is in use by another process: stop that process, or use a different data root");
         }
     }
 

@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import io.skep.wire.RaftMessage;
 import io.skep.wire.RaftSnapshotMeta;
 
-/** What happens to a manager: from peers, from its users (each with a ticket that the answer names), from its disk. */
+/**
+ * An event for the Raft core: a peer message, a disk result, or a client request with a ticket that identifies its
+ * response.
+ */
 sealed interface Input {
     record Received(String from, RaftMessage message) implements Input {}
 
@@ -22,31 +25,31 @@ sealed interface Input {
 
     record Transfer(long ticket) implements Input {}
 
-    /** Leadership is to be given up at once, because this manager cannot do its part. */
+    /** Makes the leader step down immediately, because it cannot make progress. */
     record GiveUp(String reason) implements Input {}
 
-    /** All files are to be written anew with the current key. */
+    /** Requests that all files be re-encrypted with the current key. */
     record Rewrite(long ticket) implements Input {}
 
-    /** All writes up to a number are on stable storage. */
+    /** All writes up to a sequence number are on stable storage. */
     record Persisted(long sequence) implements Input {}
 
-    /** A write failed, and with it all later ones of its epoch. */
+    /** A write failed, and so did all later writes of its epoch. */
     record PersistFailed(long epoch, String reason) implements Input {}
 
-    /** The state machine has taken in all entries up to an index. */
+    /** The state machine has applied all entries up to an index. */
     record Applied(long index) implements Input {}
 
     record SnapshotTaken(RaftSnapshotMeta meta) implements Input {}
 
     record SnapshotFailed(long index, String reason) implements Input {}
 
-    /** A chunk of a snapshot was read that a peer is to get. */
+    /** A snapshot chunk for a follower was read. */
     record ChunkRead(String peer, RaftSnapshotMeta meta, int chunk, ByteString data, boolean last) implements Input {}
 
     record ChunkReadFailed(String peer, long index, String reason) implements Input {}
 
-    /** A chunk that a leader sent was written; the last one only after the whole snapshot is on stable storage. */
+    /** A chunk from the leader was written. For the last chunk, the whole snapshot is on stable storage. */
     record ChunkWritten(RaftSnapshotMeta meta, int chunk, boolean last) implements Input {}
 
     record ChunkWriteFailed(RaftSnapshotMeta meta, String reason) implements Input {}
@@ -55,6 +58,6 @@ sealed interface Input {
 
     record RewriteFailed(long ticket, String reason) implements Input {}
 
-    /** Files that are not needed any more could not be deleted. */
+    /** Obsolete files could not be deleted. */
     record CompactionFailed(String reason) implements Input {}
 }

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that the files of the log are encrypted with. Called at any time by threads of the log; what it returns may
- * change: a new current key is used from the next write on.
+ * Provides the encryption keys of the Raft files. Called at any time by Raft threads. Keys may change: a new current
+ * key is used from the next write on.
  */
 public interface KeyRing {
     /** Length of a key, in bytes. */
@@ -19,15 +19,16 @@ public interface KeyRing {
     DataKey find(String id);
 
     /**
-     * One key.
+     * A data encryption key.
      *
-     * @param id its name, 1 to 64 bytes of UTF-8, written in clear text into each file; never given to another key
+     * @param id a unique name of 1 to 64 UTF-8 bytes, stored unencrypted in each file and never reused
      * @param secret {@link #KEY_BYTES} bytes
      */
     record DataKey(String id, ByteString secret) {
         public DataKey {
             if (secret.size() != KEY_BYTES) {
-                throw new IllegalArgumentException("a data key has " + KEY_BYTES + " bytes, not " + secret.size());
+                throw new IllegalArgumentException(
+                        "invalid data key: expected " + KEY_BYTES + " bytes, got " + secret.size());
             }
         }
 

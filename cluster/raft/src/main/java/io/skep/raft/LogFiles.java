@@ -15,15 +15,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log on disk: a row of numbered segment files, to which records are only ever appended.
+ * The write-ahead log: a sequence of numbered, append-only segment files.
  *
- * <p>Reading the records in order gives hard state and log: an entry replaces all with its or a higher index, a reset
- * record forgets the log before it. So nothing that was written is changed, and a crash can only cost what was not
- * synced. A segment appears under its name when its first record, which repeats the hard state, is on stable storage;
- * the oldest segments go when a snapshot stands for all their entries.
+ * <p>Replaying the records yields the hard state and the log: an entry replaces all entries with the same or a higher
+ * index, and a reset record discards the log before it. Written data is never modified, so a crash can only lose
+ * unsynced data. A segment gets its final name once its first record, which repeats the hard state, is on stable
+ * storage. The oldest segments are deleted once a snapshot covers all their entries.
  *
- * <p>After a write that failed the last segment is cut back to what was synced before anything else is written. Used by
- * one thread.
+ * <p>After a failed write, the last segment is truncated to its synced length before anything else is written. Not
+ * thread-safe.
  */
 final class LogFiles implements AutoCloseable {
     private static final String PREFIX = "log-";
@@ -34,12 +34,12 @@ final class LogFiles implements AutoCloseable {
     private static final int RECORD_BYTES = 1 << 20;
 
     /**
-     * What the files say.
+     * The replayed contents of the log.
      *
-     * @param hardState the last one
-     * @param start where the log begins: its first entry has the next index
-     * @param entries all entries, without gap
-     * @param notes what was repaired, for the operator
+     * @param hardState the latest hard state
+     * @param start the position before the first entry
+     * @param entries all entries, without gaps
+     * @param notes descriptions of repairs, for the operator
      */
     record Loaded(RaftHardState hardState, RaftLogStart start, List<RaftEntry> entries, List<String> notes) {
         RaftLogStart end() {
@@ -104,13 +104,13 @@ final class LogFiles implements AutoCloseable {
         return files;
     }
 
-    /** A log that was read, open for more. */
+    /** A replayed log that is open for appending. */
     record Opened(LogFiles files, Loaded loaded) {}
 
     /**
-     * Reads the log, repairs a torn tail, and goes on behind it.
+     * Replays the log, repairs a torn tail and opens it for appending.
      *
-     * @param lenient keep what comes before damage instead of refusing it
+     * @param lenient keep the entries before a corruption instead of failing
      * @throws RaftStorageException DAMAGED or WRONG_KEY
      */
     static Opened open(Disk disk, KeyRing keys, long segmentBytes, boolean lenient) throws IOException {
@@ -163,8 +163,8 @@ final class LogFiles implements AutoCloseable {
             Loaded loaded = reader.loaded();
             LogFiles files = new LogFiles(disk, keys, segmentBytes, segments, loaded.hardState(), loaded.end());
             if (damage != null) {
-                reader.notes.add(damage.getMessage() + "; as told, the log goes on without what follows index "
-                        + loaded.end().getIndex() + ", and the files as they were are kept under the names damaged-*");
+                reader.notes.add(damage.getMessage() + "; forced recovery discarded the entries after index "
+                        + loaded.end().getIndex() + " and kept the original files as damaged-*");
                 files.setAside(numbers, loaded);
             } else {
                 files.current = last;
@@ -179,7 +179,7 @@ final class LogFiles implements AutoCloseable {
         }
     }
 
-    /** Writes a record; it counts after the next {@link #sync()}. */
+    /** Writes a record, which is durable after the next {@link #sync()}. */
     void write(@Nullable RaftHardState newHardState, List<RaftEntry> entries) throws IOException {
         if (torn) {
             repair();
@@ -237,12 +237,12 @@ final class LogFiles implements AutoCloseable {
         }
     }
 
-    /** Forgets all entries: the log goes on after a position, which a snapshot on stable storage stands for. */
+    /** Discards all entries and continues after a position that a durable snapshot covers. */
     void reset(RaftLogStart position) throws IOException {
         rewrite(position, List.of());
     }
 
-    /** Writes the log anew, with these entries and no others, and deletes all older files. */
+    /** Rewrites the log with only these entries, and deletes all older files. */
     void rewrite(RaftLogStart position, List<RaftEntry> entries) throws IOException {
         if (torn) {
             repair();
@@ -265,7 +265,8 @@ final class LogFiles implements AutoCloseable {
         SealedFile file = current;
         current = null;
         if (file != null) {
-            // An empty record: if the file is whole after a clean end, its last entries are known to be.
+            // An empty record proves that the last entries were synced, so later corruption is not taken for a torn
+            // tail.
             if (!torn) {
                 file.append(RECORD, RaftRecord.getDefaultInstance().toByteArray());
                 file.sync();
@@ -375,7 +376,7 @@ final class LogFiles implements AutoCloseable {
         return name.matches("log-\\d{12}") ? Long.parseLong(name.substring(PREFIX.length())) : 0;
     }
 
-    /** Takes in the records of all segments in order. */
+    /** Replays the records of all segments in order. */
     private static final class Reader {
         private RaftHardState hardState = RaftHardState.getDefaultInstance();
         private @Nullable RaftLogStart start;
@@ -399,9 +400,8 @@ final class LogFiles implements AutoCloseable {
                     if (!isLast || offset == file.headerBytes() || promised(bytes, offset)) {
                         throw SealedFile.damaged(file.where(), offset, String.valueOf(e.getMessage()));
                     }
-                    notes.add(file.where() + " ended in " + (bytes.length - offset) + " bytes of a write that was not"
-                            + " finished (" + e.getMessage() + " at offset " + offset + "): cut off, nothing that"
-                            + " was acknowledged is lost");
+                    notes.add(file.where() + " ended with a torn write of " + (bytes.length - offset) + " bytes ("
+                            + e.getMessage() + " at offset " + offset + "): truncated, no acknowledged entry was lost");
                     file.truncate(offset);
                     break;
                 }
@@ -409,7 +409,7 @@ final class LogFiles implements AutoCloseable {
                 offset = Math.toIntExact(frame.end());
             }
             if (offset == file.headerBytes()) {
-                throw SealedFile.damaged(file.where(), offset, "its first record is missing");
+                throw SealedFile.damaged(file.where(), offset, "the first record is missing");
             }
             if (isLast) {
                 // A killed process leaves its last writes in the page cache, and this manager will acknowledge them.
@@ -433,7 +433,7 @@ final class LogFiles implements AutoCloseable {
             try {
                 record = RaftRecord.parseFrom(frame.payload());
             } catch (InvalidProtocolBufferException e) {
-                throw SealedFile.damaged(file.where(), frame.offset(), "a record holds something else");
+                throw SealedFile.damaged(file.where(), frame.offset(), "failed to parse record");
             }
             if (record.hasStart()) {
                 if (start == null) {
@@ -458,7 +458,7 @@ final class LogFiles implements AutoCloseable {
         private void add(SealedFile file, Frame frame, RaftEntry entry) throws RaftStorageException {
             long from = start == null ? 0 : start.getIndex();
             if (entry.getIndex() <= from) {
-                // Replaces an entry whose segment is gone: a snapshot stands for it.
+                // Replaces an entry in a deleted segment, which a snapshot covers.
                 entries.clear();
                 start = position(entry);
                 return;

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Who belongs to the quorum, immutable. */
+/** The cluster configuration: its voters and learners. Immutable. */
 final class Membership {
     static final Membership EMPTY = new Membership(new TreeMap<>());
 
@@ -45,7 +45,7 @@ final class Membership {
         return member != null && member.getVoter();
     }
 
-    /** Returns whether what a node says under an incarnation counts in the quorum. */
+    /** Returns whether a node is a voter with this incarnation. */
     boolean isVoter(String nodeId, long incarnation) {
         RaftMember member = members.get(nodeId);
         return member != null && member.getVoter() && member.getIncarnation() == incarnation;
@@ -92,7 +92,7 @@ final class Membership {
                     .append(member.getNodeId())
                     .append(" at ")
                     .append(member.getAddress())
-                    .append(member.getVoter() ? "" : " (learning)");
+                    .append(member.getVoter() ? "" : " (learner)");
         }
         return text.append(']').toString();
     }

@@ -2,18 +2,18 @@ package io.skep.raft;
 
 import java.util.ArrayDeque;
 
-/** What a leader knows of another member. */
+/** The leader's replication state for one follower or learner. */
 final class Peer {
     static final long WINDOW_BYTES = 4 << 20;
     private static final int WINDOW_MESSAGES = 64;
 
-    /** How the peer is brought up to date. */
+    /** The replication mode of a follower. */
     enum Mode {
-        /** One message at a time, until it is known where its log and ours part. */
+        /** One append at a time, until the point where the logs diverge is found. */
         PROBE,
-        /** Messages are sent ahead of answers. */
+        /** Appends are pipelined. */
         REPLICATE,
-        /** It gets a snapshot. */
+        /** The follower is receiving a snapshot. */
         SNAPSHOT
     }
 
@@ -33,7 +33,7 @@ final class Peer {
     boolean disconnected;
     long incarnation;
     long commitTold;
-    /** When a member that was removed is no longer told so; 0 for members. */
+    /** When replication to a removed member stops; 0 for current members. */
     long retiredMillis;
 
     long snapshotIndex;

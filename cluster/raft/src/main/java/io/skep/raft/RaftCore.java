@@ -46,35 +46,35 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The decisions of one manager in the agreement on a log, as a deterministic machine: inputs and the time go in,
- * effects come out. It has no thread, no clock and no random source of its own, so that a simulation can run whole
- * clusters from a seed.
+ * The Raft protocol for one manager, as a deterministic state machine: it takes inputs and the time, and returns
+ * effects. It has no threads, clock or random source of its own, so a simulation can run whole clusters from a seed.
  *
- * <p>What it upholds (Ongaro, "Consensus: Bridging Theory and Practice"): one leader per term; logs that agree in index
- * and term of an entry agree in all before it; an entry that a majority has on stable storage in the term of its leader
- * is in the log of every later leader; so all managers apply the same entries in the same order. How:
+ * <p>It guarantees the properties in Ongaro's "Consensus: Bridging Theory and Practice": Election Safety (one leader
+ * per term), Log Matching (logs that agree on an entry's index and term agree on all earlier entries), Leader
+ * Completeness (an entry stored on a majority in its leader's term is in the log of every later leader), and therefore
+ * State Machine Safety (all managers apply the same entries in the same order).
  *
  * <ul>
- *   <li><b>Nothing is promised before it is kept.</b> A vote, and an answer that entries match, leave after the write
- *       that holds them was reported as being on stable storage. A leader sends entries while it writes them itself,
- *       and counts itself among those that have them only afterwards. Entries are applied when they are committed and
- *       on stable storage here.
- *   <li><b>Elections.</b> A preliminary vote asks whether an election would be won, without disturbing anyone. Who has
- *       heard from a leader lately refuses both, unless the leader itself hands over. A manager whose connection to the
- *       leader broke forgets that it heard from it and asks at once. A leader that does not hear from a majority stops.
- *   <li><b>Who counts.</b> A vote and an acknowledgement count when the sender has a vote in the membership that this
- *       manager has newest in its log, under the incarnation that got it: a manager that lost its directory is first
- *       demoted to a learner and gets a vote for its new incarnation once it has the log again.
- *   <li><b>Membership</b> changes by one member at a time, each an entry, in force as soon as it is in the log. The
- *       next one waits until it is committed, and until the leader has committed an entry of its own term.
- *   <li><b>Reads</b> take the commit index, then wait until a majority answers a heartbeat that was sent later.
- *   <li><b>A disk that fails</b> makes the manager forget what is not on stable storage, stop leading, voting and
- *       acknowledging, and try again every second. The only voter keeps serving reads.
+ *   <li><b>Persistence.</b> Votes and append acknowledgements are sent only after the corresponding write is on stable
+ *       storage. A leader replicates entries in parallel with its own write, and counts itself only once that is
+ *       durable. Entries are applied when they are committed and locally durable.
+ *   <li><b>Elections.</b> A pre-vote checks whether an election could be won, without disrupting the cluster. A manager
+ *       with recent leader contact rejects pre-votes and votes, except during a leadership transfer. A follower whose
+ *       connection to the leader breaks drops that lease and starts a pre-vote immediately. A leader that loses contact
+ *       with a majority steps down (check quorum).
+ *   <li><b>Incarnations.</b> A vote or acknowledgement counts only if the sender is a voter, with the same incarnation,
+ *       in the latest configuration in this manager's log. A manager that lost its data directory is demoted to
+ *       learner, and promoted with its new incarnation once it has caught up.
+ *   <li><b>Membership</b> changes one member at a time. Each change is a log entry that takes effect when appended. The
+ *       next change waits until the previous one is committed and the leader has committed an entry of its own term.
+ *   <li><b>Reads</b> use ReadIndex: record the commit index, then wait until a majority acknowledges a later heartbeat.
+ *   <li><b>After a disk failure</b> the manager discards unsynced entries, steps down, stops voting and acknowledging,
+ *       and retries every second. A sole voter keeps serving reads.
  * </ul>
  *
- * <p>Bounds: the log in memory by {@link RaftLimits} (snapshots), messages in flight by the window of {@link Peer},
- * entries handed to the state machine by {@link #APPLY_WINDOW_BYTES}, waiting reads by {@link #READS_MAX}, membership
- * requests by {@link #CHANGES_MAX}. Proposals are bounded by the caller.
+ * <p>Bounds: the in-memory log by {@link RaftLimits} (snapshots), in-flight messages by the window in {@link Peer},
+ * unapplied entries passed to the state machine by {@link #APPLY_WINDOW_BYTES}, pending reads by {@link #READS_MAX} and
+ * pending membership changes by {@link #CHANGES_MAX}. The caller bounds proposals.
  */
 final class RaftCore {
     static final int READS_MAX = 10_000;
@@ -90,7 +90,7 @@ final class RaftCore {
     private static final int CAUGHT_UP_ENTRIES = 64;
     private static final int STRANGERS_MAX = 64;
 
-    /** What a manager is at present. */
+    /** The Raft role of a manager. */
     enum Role {
         FOLLOWER,
         PRE_CANDIDATE,
@@ -98,7 +98,7 @@ final class RaftCore {
         LEADER
     }
 
-    /** A member as this manager sees it. */
+    /** This manager's view of a member. */
     record View(String nodeId, String address, boolean voter, boolean leader, boolean reachable) {}
 
     private record PendingWrite(long sequence, long firstIndex) {}
@@ -109,16 +109,16 @@ final class RaftCore {
 
     private record Handed(long index, long bytes) {}
 
-    /** A read here that waits for an index to ask for (index unknown) or to be applied. */
+    /** A local read that waits for its read index, or for that index to be applied. */
     private record LocalRead(long ticket, long deadline) {}
 
     private record WaitingRead(LocalRead read, long index) {}
 
-    /** A read that a leader has to confirm, of its own (peer empty) or of a peer. */
+    /** A read that the leader must confirm: its own (empty peer) or a follower's. */
     private record LeaderRead(
             String peer, long peerReadId, @Nullable LocalRead own, long round, long index) {}
 
-    /** A change of membership that waits for its turn, or for its commit. */
+    /** A membership change that is queued or not yet committed. */
     private record Change(
             long ticket, String nodeId, @Nullable String address) {}
 
@@ -210,7 +210,7 @@ final class RaftCore {
 
     private final ArrayDeque<Handed> handedWindow = new ArrayDeque<>();
     private long handedBytes;
-    /** Snapshots that the state machine has yet to take over. */
+    /** Snapshots that the state machine has not restored yet. */
     private final Set<Long> restoring = new HashSet<>();
 
     private boolean snapshotRunning;
@@ -224,10 +224,10 @@ final class RaftCore {
     private boolean toldReady;
 
     /**
-     * Makes a manager from what its disk holds.
+     * Creates a core from the recovered state.
      *
-     * @param snapshot meta data of its newest snapshot, which the state machine holds already, or the default instance
-     * @param random decides timeouts
+     * @param snapshot metadata of the latest snapshot, already restored in the state machine, or the default instance
+     * @param random randomizes timeouts
      */
     RaftCore(
             String self,
@@ -260,11 +260,11 @@ final class RaftCore {
     }
 
     /**
-     * Takes in what happened, and the time.
+     * Processes inputs and timers.
      *
-     * @param nowMillis never before that of the call before
-     * @param inputs in the order in which they happened
-     * @return what is to be done, in this order
+     * @param nowMillis the current time, which never decreases
+     * @param inputs in the order of their arrival
+     * @return the effects to execute, in order
      */
     List<Effect> step(long nowMillis, List<? extends Input> inputs) {
         now = nowMillis;
@@ -278,7 +278,7 @@ final class RaftCore {
         return result;
     }
 
-    /** Returns when step must be called though nothing happened, in the time that step is told. */
+    /** Returns when {@link #step} must next be called if there is no input. */
     long deadline() {
         long deadline = role == Role.LEADER ? heartbeatMillis : electionMillis;
         if (role == Role.LEADER && transferTarget != null) {
@@ -331,7 +331,7 @@ final class RaftCore {
                 .build();
     }
 
-    /** Returns whether this manager leads and has handed out every entry of former terms to be applied. */
+    /** Returns whether this manager is the leader and has passed all entries of earlier terms to the state machine. */
     boolean ready() {
         return role == Role.LEADER && handed >= firstOwnIndex;
     }
@@ -388,7 +388,7 @@ final class RaftCore {
             case Input.ChunkWritten written -> chunkWritten(written);
             case Input.ChunkWriteFailed failed -> chunkWriteFailed(failed);
             case Input.Rewritten rewritten -> effects.add(new Completed(rewritten.ticket(), log.startIndex()));
-            case Input.CompactionFailed failed -> note(true, "old files cannot be deleted: " + failed.reason());
+            case Input.CompactionFailed failed -> note(true, "failed to delete obsolete files: " + failed.reason());
             case Input.RewriteFailed failed -> effects.add(new Failed(failed.ticket(), Kind.REFUSED, failed.reason()));
         }
     }
@@ -413,9 +413,9 @@ final class RaftCore {
             if (strangeGroups.size() < STRANGERS_MAX && strangeGroups.add(message.getGroup())) {
                 note(
                         true,
-                        "manager " + from + " at " + message.getFromAddress() + " speaks for another cluster, or for"
-                                + " this one before it was forced anew: it is not listened to; let it leave and join"
-                                + " again");
+                        "ignoring manager node.id=" + from + " at " + message.getFromAddress()
+                                + ": it belongs to another cluster, or to this one before --force-new-cluster;"
+                                + " make it leave and join again");
             }
             return;
         }
@@ -430,9 +430,9 @@ final class RaftCore {
         heard.put(from, now);
         switch (message.getKindCase()) {
             case VOTE -> vote(from, message, message.getVote());
-            case VOTE_ANSWER -> voteAnswer(from, message, message.getVoteAnswer());
+            case VOTE_ANSWER -> handleVoteResponse(from, message, message.getVoteAnswer());
             case HEARTBEAT -> heartbeat(from, message, message.getHeartbeat());
-            case APPEND -> append(from, message, message.getAppend());
+            case APPEND -> handleAppendEntries(from, message, message.getAppend());
             case APPEND_ANSWER -> appendAnswer(from, message, message.getAppendAnswer());
             case SNAPSHOT_CHUNK -> snapshotChunk(from, message, message.getSnapshotChunk());
             case SNAPSHOT_ANSWER -> snapshotAnswer(from, message, message.getSnapshotAnswer());
@@ -440,7 +440,7 @@ final class RaftCore {
             case READ -> peerRead(from, message, message.getRead());
             case READ_ANSWER -> readAnswer(message.getReadAnswer());
             case PART, KIND_NOT_SET -> {
-                // Parts are put together by the transport. The other is from a newer version: a message may be lost.
+                // The transport reassembles parts. An unknown kind comes from a newer version and is dropped.
             }
         }
     }
@@ -507,7 +507,7 @@ final class RaftCore {
                 postponed = true;
                 electionMillis = now + timing.electionMaxMillis();
             } else if (!postponed || now >= electionMillis) {
-                note(true, "no majority of managers answers: this one stops leading");
+                note(true, "stepping down: lost contact with a majority of managers");
                 becomeFollower(term, null);
             }
         } else if (now >= electionMillis) {
@@ -516,7 +516,7 @@ final class RaftCore {
                 returnAskedReads();
                 electionMillis = now + electionTimeout();
             } else if (now - electionMillis > STALL_MILLIS && !postponed && !isAlone()) {
-                // This process, not the leader, was silent: its words may still be on their way in.
+                // This process was stalled, so the leader's messages may still be queued.
                 postponed = true;
                 electionMillis = now + timing.heartbeatMillis() + random.nextInt(timing.heartbeatMillis());
             } else {
@@ -525,7 +525,7 @@ final class RaftCore {
                 } else if (leader != null) {
                     note(
                             false,
-                            "raft: starting an election: "
+                            "starting an election: "
                                     + (contacted
                                             ? "no message from leader " + leader + " for " + (now - contactMillis)
                                                     + " ms"
@@ -598,7 +598,7 @@ final class RaftCore {
             long asked = message.getTerm() + 1;
             boolean granted = able && asked > term && upToDate && !leaseActive();
             if (granted && role != Role.LEADER && role != Role.CANDIDATE) {
-                // Two that stand at the same time would split the votes: let the one that asked try first.
+                // Two simultaneous candidates would split the vote, so let the requester go first.
                 boolean equal = request.getLastTerm() == log.lastTerm() && request.getLastIndex() == log.lastIndex();
                 if (role == Role.FOLLOWER || !equal || from.compareTo(self) < 0) {
                     role = Role.FOLLOWER;
@@ -641,7 +641,7 @@ final class RaftCore {
                 .build();
     }
 
-    private void voteAnswer(String from, RaftMessage message, RaftVoteAnswer answer) {
+    private void handleVoteResponse(String from, RaftMessage message, RaftVoteAnswer answer) {
         if (message.getTerm() > term) {
             becomeFollower(message.getTerm(), null);
             electionMillis = now + retryDelay();
@@ -675,7 +675,7 @@ final class RaftCore {
 
     private void timeoutNow(String from, RaftMessage message) {
         if (message.getTerm() == term && role != Role.LEADER && promotable()) {
-            note(false, "manager " + from + " hands leadership over to this one");
+            note(false, "starting an election: leadership transfer from node.id=" + from);
             stand(true);
         }
     }
@@ -689,14 +689,14 @@ final class RaftCore {
         peers.clear();
         leaderReads.clear();
         receiving = null;
-        append(RaftEntryType.RAFT_ENTRY_TYPE_NOTHING, ByteString.EMPTY);
+        appendNewEntry(RaftEntryType.RAFT_ENTRY_TYPE_NOTHING, ByteString.EMPTY);
         firstOwnIndex = log.lastIndex();
         adjustPeers();
         heartbeatMillis = now;
         note(
                 false,
-                "this manager leads in term " + term + " with " + log.membership()
-                        + (campaignByTransfer ? ", which was handed over to it" : ""));
+                "became leader in term " + term + " with members " + log.membership()
+                        + (campaignByTransfer ? " after a leadership transfer" : ""));
     }
 
     private void becomeFollower(long newTerm, @Nullable String newLeader) {
@@ -736,7 +736,7 @@ final class RaftCore {
         proposals.clear();
         endTransfer(true, "");
         for (Change change : changes) {
-            fail(change.ticket(), Kind.NOT_LEADER, "this manager does not lead any more");
+            fail(change.ticket(), Kind.NOT_LEADER, "this manager is no longer the leader");
         }
         changes.clear();
         for (Change change : changesInLog) {
@@ -752,16 +752,16 @@ final class RaftCore {
         peers.clear();
     }
 
-    /** Takes note of a word of the leader of this term. */
+    /** Records contact with the leader; returns false for a message of an earlier term. */
     private boolean fromLeader(String from, RaftMessage message) {
         if (message.getTerm() < term) {
-            // Whoever still leads an old term learns of the new one.
+            // Tell the stale leader about the current term.
             send(from, message().setAppendAnswer(RaftAppendAnswer.getDefaultInstance()));
             return false;
         }
         if (message.getTerm() > term || role != Role.FOLLOWER || !from.equals(leader)) {
             if (message.getTerm() == term && role == Role.LEADER) {
-                throw new IllegalStateException("manager " + from + " also leads in term " + term);
+                throw new IllegalStateException("manager " + from + " is a second leader in term " + term);
             }
             becomeFollower(message.getTerm(), from);
         }
@@ -786,10 +786,10 @@ final class RaftCore {
         if (!installing) {
             commit = Math.max(commit, Math.min(heartbeat.getCommit(), verified));
         }
-        answer(from);
+        sendAppendResponse(from);
     }
 
-    private void append(String from, RaftMessage message, RaftAppend append) {
+    private void handleAppendEntries(String from, RaftMessage message, RaftAppend append) {
         if (!fromLeader(from, message)) {
             return;
         }
@@ -798,7 +798,7 @@ final class RaftCore {
             return;
         }
         if (broken) {
-            answer(from);
+            sendAppendResponse(from);
             return;
         }
         long previous = append.getPreviousIndex();
@@ -826,11 +826,11 @@ final class RaftCore {
         verified = Math.max(verified, previous + append.getEntriesCount());
         commit = Math.max(commit, Math.min(append.getCommit(), verified));
         if (durable >= verified) {
-            answer(from);
+            sendAppendResponse(from);
         }
     }
 
-    /** Returns the last index at which the logs may agree, seen that they do not at the given one. */
+    /** Returns the last index at which the logs may match, given that they conflict at this one. */
     private long hint(long previous) {
         if (previous > log.lastIndex()) {
             return log.lastIndex();
@@ -851,14 +851,14 @@ final class RaftCore {
                 .setUnable(broken);
     }
 
-    private void answer(String to) {
+    private void sendAppendResponse(String to) {
         answeredMatch = Math.min(verified, durable);
         send(to, message().setAppendAnswer(answer()));
     }
 
     // The leader's side of replication
 
-    private void append(RaftEntryType type, ByteString data) {
+    private void appendNewEntry(RaftEntryType type, ByteString data) {
         RaftEntry entry = RaftEntry.newBuilder()
                 .setIndex(log.lastIndex() + 1)
                 .setTerm(term)
@@ -941,8 +941,8 @@ final class RaftCore {
         } else if (peer.mode == Peer.Mode.REPLICATE
                 && answer.getRound() > peer.sentRound
                 && answer.getMatch() < peer.match) {
-            // It was started again or followed nobody for a while, and does not know any more how far its log is ours.
-            // Without a word from here it would only learn that with the next entry, and answer no read until then.
+            // The follower restarted or had no leader for a while, and no longer knows how far its log matches. Without
+            // a probe it would serve no read until the next entry.
             peer.match = 0;
             peer.probeFrom(Math.max(log.lastIndex(), 1));
         } else if (peer.mode == Peer.Mode.PROBE && answer.getRound() > peer.sentRound + 1) {
@@ -990,8 +990,8 @@ final class RaftCore {
     }
 
     private void replicate(Peer peer) {
-        // A member that was taken out hears of it once that is committed. If it had the entry before, and this manager
-        // lost it with the power, nobody could lead: it has no vote of its own, and its log is ahead of the others.
+        // A removed member receives the removal only once it is committed. If it had the entry earlier and this leader
+        // lost it in a power failure, nobody could be elected: that member has no vote, but the longest log.
         long last = peer.retiredMillis == 0 ? log.lastIndex() : commit;
         while (peer.mode != Peer.Mode.SNAPSHOT
                 && !peer.unable
@@ -1054,12 +1054,12 @@ final class RaftCore {
                     propose.ticket(),
                     Kind.NOT_LEADER,
                     role == Role.LEADER
-                            ? "this manager leads in term " + term + ", not " + propose.term()
-                            : "this manager does not lead");
+                            ? "this manager is the leader of term " + term + ", not " + propose.term()
+                            : "this manager is not the leader");
         } else if (transferTarget != null) {
             heldProposals.add(propose);
         } else {
-            append(RaftEntryType.RAFT_ENTRY_TYPE_DATA, propose.data());
+            appendNewEntry(RaftEntryType.RAFT_ENTRY_TYPE_DATA, propose.data());
             proposals.add(new Proposal(propose.ticket(), log.lastIndex()));
         }
     }
@@ -1068,11 +1068,11 @@ final class RaftCore {
 
     private void transfer(long ticket) {
         if (role != Role.LEADER) {
-            fail(ticket, Kind.NOT_LEADER, "this manager does not lead");
+            fail(ticket, Kind.NOT_LEADER, "this manager is not the leader");
             return;
         }
         if (transferTarget == null && !beginTransfer()) {
-            fail(ticket, Kind.REFUSED, "no other manager with a vote can be reached");
+            fail(ticket, Kind.REFUSED, "no other voting manager is reachable");
             return;
         }
         transferTickets.add(ticket);
@@ -1107,7 +1107,7 @@ final class RaftCore {
             return;
         }
         if (now >= transferMillis) {
-            endTransfer(false, "manager " + transferTarget + " did not take over in time");
+            endTransfer(false, "leadership transfer to manager " + transferTarget + " timed out");
             return;
         }
         Peer target = peers.get(transferTarget);
@@ -1128,7 +1128,7 @@ final class RaftCore {
         }
         transferTickets.clear();
         for (long ticket : leavingTickets) {
-            fail(ticket, done ? Kind.NOT_LEADER : Kind.REFUSED, done ? "leadership was handed over" : reason);
+            fail(ticket, done ? Kind.NOT_LEADER : Kind.REFUSED, done ? "leadership was transferred" : reason);
         }
         leavingTickets.clear();
         List<Input.Propose> held = new ArrayList<>(heldProposals);
@@ -1142,7 +1142,7 @@ final class RaftCore {
         if (role != Role.LEADER) {
             return;
         }
-        note(true, "this manager stops leading: " + reason);
+        note(true, "stepping down: " + reason);
         Peer target = successor();
         if (target != null) {
             send(target.id, message().setTimeoutNow(RaftTimeoutNow.getDefaultInstance()));
@@ -1154,9 +1154,9 @@ final class RaftCore {
 
     private void change(Change change) {
         if (role != Role.LEADER) {
-            fail(change.ticket(), Kind.NOT_LEADER, "this manager does not lead");
+            fail(change.ticket(), Kind.NOT_LEADER, "this manager is not the leader");
         } else if (changes.size() >= CHANGES_MAX) {
-            fail(change.ticket(), Kind.REFUSED, CHANGES_MAX + " changes of managers are waiting already");
+            fail(change.ticket(), Kind.REFUSED, "too many pending membership changes: the limit is " + CHANGES_MAX);
         } else {
             changes.add(change);
         }
@@ -1174,7 +1174,7 @@ final class RaftCore {
                 fail(
                         change.ticket(),
                         Kind.REFUSED,
-                        "manager " + change.nodeId() + " was taken out before it had its vote");
+                        "manager " + change.nodeId() + " was removed before it became a voter");
             }
         }
         while (!changes.isEmpty() && mayChangeMembership()) {
@@ -1228,7 +1228,7 @@ final class RaftCore {
         }
         Membership rest = log.membership().without(change.nodeId());
         if (rest.voters() == 0) {
-            fail(change.ticket(), Kind.REFUSED, "it is the only manager");
+            fail(change.ticket(), Kind.REFUSED, "cannot remove the only manager");
         } else if (known != null && known.getVoter() && !reachesQuorum(rest)) {
             fail(
                     change.ticket(),
@@ -1238,7 +1238,7 @@ final class RaftCore {
             if (beginTransfer()) {
                 leavingTickets.add(change.ticket());
             } else {
-                fail(change.ticket(), Kind.REFUSED, "no other manager with a vote can be reached");
+                fail(change.ticket(), Kind.REFUSED, "no other voting manager is reachable");
             }
         } else {
             changesInLog.add(change);
@@ -1255,13 +1255,13 @@ final class RaftCore {
         return count >= membership.quorum();
     }
 
-    /** Returns the next member that is to be written differently, or null when all are as they should be. */
+    /** Returns the next pending address change, promotion or demotion, or null if there is none. */
     private @Nullable RaftMember maintenance() {
         for (RaftMember member : log.membership().members()) {
             String id = member.getNodeId();
             String current = id.equals(self) ? address : learned.get(id);
             if (current != null && !current.equals(member.getAddress())) {
-                note(false, "manager " + id + " moved from " + member.getAddress() + " to " + current);
+                note(false, "member address changed from " + member.getAddress() + " to " + current + " node.id=" + id);
                 return member.toBuilder().setAddress(current).build();
             }
             Peer peer = peers.get(id);
@@ -1272,7 +1272,7 @@ final class RaftCore {
                     && peer.mode == Peer.Mode.REPLICATE
                     && peer.match + CAUGHT_UP_ENTRIES >= log.lastIndex()
                     && peer.match >= commit - CAUGHT_UP_ENTRIES) {
-                note(false, "manager " + id + " has the log and gets a vote");
+                note(false, "learner has caught up, promoting it to voter node.id=" + id);
                 return member.toBuilder()
                         .setVoter(true)
                         .setIncarnation(peer.incarnation)
@@ -1282,7 +1282,7 @@ final class RaftCore {
                 RaftMember learner =
                         member.toBuilder().setVoter(false).clearIncarnation().build();
                 if (reachesQuorum(log.membership().with(learner))) {
-                    note(true, "manager " + id + " lost its log: it has no vote until it has received it again");
+                    note(true, "member lost its log, demoting it to learner until it catches up node.id=" + id);
                     return learner;
                 }
             }
@@ -1291,7 +1291,8 @@ final class RaftCore {
     }
 
     private void changeMembership(Membership membership) {
-        append(RaftEntryType.RAFT_ENTRY_TYPE_MEMBERSHIP, membership.toWire().toByteString());
+        appendNewEntry(
+                RaftEntryType.RAFT_ENTRY_TYPE_MEMBERSHIP, membership.toWire().toByteString());
         adjustPeers();
     }
 
@@ -1299,7 +1300,7 @@ final class RaftCore {
 
     private void read(long ticket) {
         if (newReads.size() + askedReads.size() + waitingReads.size() + leaderReads.size() >= READS_MAX) {
-            fail(ticket, Kind.NOT_LEADER, READS_MAX + " reads are waiting for a leader already");
+            fail(ticket, Kind.NOT_LEADER, "too many reads are waiting for a leader: the limit is " + READS_MAX);
             return;
         }
         newReads.add(new LocalRead(ticket, now + 2L * timing.electionMaxMillis()));
@@ -1320,7 +1321,7 @@ final class RaftCore {
         }
     }
 
-    /** Reads that a former leader was asked about are asked again. */
+    /** Requeues the reads that were forwarded to the previous leader. */
     private void returnAskedReads() {
         newReads.addAll(0, askedReads);
         askedReads.clear();
@@ -1450,7 +1451,7 @@ final class RaftCore {
             broken = false;
             brokenRetrying = false;
             electionMillis = isAlone() ? now : now + electionTimeout();
-            note(true, "the disk can be written again: this manager takes part again");
+            note(true, "the log is writable again, resuming");
         }
         if (role == Role.CANDIDATE && ownVoteSequence <= upTo) {
             ownVoteSequence = Long.MAX_VALUE;
@@ -1475,10 +1476,10 @@ final class RaftCore {
         if (!broken) {
             note(
                     true,
-                    "the log cannot be written: " + reason + ". Nothing is acknowledged until it can; trying again"
-                            + " every second");
+                    "failed to write the log: " + reason + "; retrying every second, and acknowledging no entries"
+                            + " until it succeeds");
         }
-        giveUp("its disk cannot be written: " + reason);
+        giveUp("failed to write the log: " + reason);
         durable = durableIndex();
         if (durable < log.lastIndex()) {
             log.truncate(durable + 1);
@@ -1608,12 +1609,12 @@ final class RaftCore {
         snapshotRunning = false;
         snapshotRetryMillis = now + SNAPSHOT_FAILED_RETRY_MILLIS;
         for (long ticket : rewritesRunning) {
-            fail(ticket, Kind.REFUSED, "no snapshot can be written: " + reason);
+            fail(ticket, Kind.REFUSED, "failed to write snapshot: " + reason);
         }
         rewritesRunning.clear();
         note(
                 true,
-                "no snapshot can be written: " + reason + ". The log grows until one can; trying again in "
+                "failed to write snapshot: " + reason + "; the log grows until a snapshot succeeds, retrying in "
                         + SNAPSHOT_FAILED_RETRY_MILLIS / 1000 + " s");
     }
 
@@ -1649,7 +1650,10 @@ final class RaftCore {
         peer.snapshotIndex = snapshot.getIndex();
         peer.snapshotChunk = 0;
         readChunk(peer);
-        note(false, "manager " + peer.id + " is too far behind and gets the snapshot at index " + peer.snapshotIndex);
+        note(
+                false,
+                "follower is too far behind, sending the snapshot at index " + peer.snapshotIndex + " node.id="
+                        + peer.id);
     }
 
     private void readChunk(Peer peer) {
@@ -1680,7 +1684,7 @@ final class RaftCore {
     }
 
     private void chunkReadFailed(Input.ChunkReadFailed failed) {
-        note(true, "the snapshot for manager " + failed.peer() + " cannot be read: " + failed.reason());
+        note(true, "failed to read snapshot for follower node.id=" + failed.peer() + ": " + failed.reason());
         Peer peer = peers.get(failed.peer());
         if (peer != null && peer.mode == Peer.Mode.SNAPSHOT) {
             peer.snapshotReading = false;
@@ -1718,7 +1722,7 @@ final class RaftCore {
                 continue;
             }
             if (!reachable(peer)) {
-                // Its snapshot and the log behind it are not kept for someone who is gone.
+                // Do not retain the snapshot and the log after it for an unreachable follower.
                 peer.probeFrom(peer.match + 1);
                 peer.probing = true;
                 peer.sentRound = round;
@@ -1784,7 +1788,7 @@ final class RaftCore {
             verified = meta.getIndex();
             effects.add(new Restore(meta.getIndex()));
             restoring.add(meta.getIndex());
-            note(false, "the log was replaced by the leader's snapshot at index " + meta.getIndex());
+            note(false, "installed the leader's snapshot at index " + meta.getIndex());
             if (role == Role.FOLLOWER && leader != null) {
                 answerSnapshot(leader, meta, 0, true);
             }
@@ -1803,7 +1807,7 @@ final class RaftCore {
     private void chunkWriteFailed(Input.ChunkWriteFailed failed) {
         installing = false;
         receiving = null;
-        note(true, "the leader's snapshot cannot be written: " + failed.reason() + ". It will be sent again");
+        note(true, "failed to write the leader's snapshot: " + failed.reason() + "; the leader will resend it");
     }
 
     private void answerSnapshot(String to, RaftSnapshotMeta meta, int nextChunk, boolean done) {
@@ -1829,7 +1833,7 @@ final class RaftCore {
         if (role == Role.LEADER) {
             lead();
         } else if (role == Role.FOLLOWER && leader != null && Math.min(verified, durable) > answeredMatch) {
-            answer(leader);
+            sendAppendResponse(leader);
         }
         driveReads();
         advanceApplication();

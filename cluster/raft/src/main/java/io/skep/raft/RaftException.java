@@ -1,14 +1,14 @@
 package io.skep.raft;
 
-/** A request to the log failed. */
+/** Thrown when a Raft request fails. */
 public final class RaftException extends RuntimeException {
-    /** Why. */
+    /** The kind of failure, which determines whether the request may have taken effect. */
     public enum Kind {
-        /** Surely without effect: this manager does not lead, or no leader could be asked. */
+        /** The request had no effect: this manager is not the leader, or no leader was reachable. */
         NOT_LEADER,
         /** Leadership was lost before the outcome was known. */
         UNKNOWN,
-        /** Surely without effect: it cannot be done as things stand. */
+        /** The request had no effect: it is not possible in the current state. */
         REFUSED
     }
 

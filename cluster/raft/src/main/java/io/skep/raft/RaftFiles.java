@@ -14,17 +14,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Opens the directory of a manager, in the ways a manager may begin or go on. */
+/** Opens a manager's Raft directory for each start mode: bootstrap, join, restart and force-new-cluster. */
 final class RaftFiles {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private RaftFiles() {}
 
     /**
-     * What a directory holds.
+     * The recovered contents of a Raft directory.
      *
-     * @param snapshot meta data of the newest snapshot, or the default instance
-     * @param notes what was repaired
+     * @param snapshot metadata of the latest snapshot, or the default instance
+     * @param notes descriptions of repairs
      */
     record Opened(
             Disk disk,
@@ -35,7 +35,7 @@ final class RaftFiles {
             RaftSnapshotMeta snapshot,
             List<String> notes) {}
 
-    /** Begins a log whose only member is this manager, with a vote. */
+    /** Creates a log with this manager as the only voter. */
     static Opened bootstrap(Disk disk, RaftSettings settings) throws IOException {
         if (LogFiles.present(disk)) {
             Opened opened = load(disk, settings, false);
@@ -43,8 +43,8 @@ final class RaftFiles {
                 opened.logFiles().close();
                 throw new RaftStorageException(
                         Reason.UNEXPECTED,
-                        disk.describe("") + " holds the log of a cluster already: go on with it, or let this manager"
-                                + " leave first");
+                        disk.describe("") + " already contains the Raft log of a cluster: restart with it, or leave"
+                                + " that swarm first");
             }
             // An attempt that ended before its first entry was written.
             return alone(opened, settings);
@@ -53,7 +53,7 @@ final class RaftFiles {
         return alone(load(disk, settings, false), settings);
     }
 
-    /** Goes on with the log that is there, or makes an empty one of a manager that has no vote. */
+    /** Opens the existing log, or creates an empty one for a non-voter. */
     static Opened join(Disk disk, RaftSettings settings) throws IOException {
         if (!LogFiles.present(disk)) {
             create(disk, settings).close();
@@ -66,7 +66,7 @@ final class RaftFiles {
         return load(disk, settings, false);
     }
 
-    /** Goes on with the log that is there, as its only member, under a group that former members do not know. */
+    /** Opens the existing log as its only member, under a new group ID that former members do not know. */
     static Opened forceNew(Disk disk, RaftSettings settings) throws IOException {
         requirePresent(disk);
         return alone(load(disk, settings, true), settings);
@@ -84,7 +84,7 @@ final class RaftFiles {
         if (!LogFiles.present(disk)) {
             throw new RaftStorageException(
                     Reason.UNEXPECTED,
-                    disk.describe("") + " holds no log: start a cluster (docker swarm init), or join one");
+                    disk.describe("") + " contains no Raft log: create a cluster (docker swarm init), or join one");
         }
     }
 
@@ -135,20 +135,20 @@ final class RaftFiles {
                 throw SealedFile.damaged(
                         disk.describe(""),
                         0,
-                        "the log begins after index " + loaded.start().getIndex()
-                                + ", and no snapshot stands for what came before");
+                        "the log starts after index " + loaded.start().getIndex()
+                                + ", and no snapshot covers the earlier entries");
             }
             RaftLogStart start = loaded.start();
             List<RaftEntry> entries = loaded.entries();
             if (newest > 0 && !contains(loaded, snapshot)) {
-                // The snapshot of a leader was taken over, but the log not yet begun anew behind it.
+                // A leader's snapshot was installed, but the log was not yet reset to follow it.
                 start = RaftLogStart.newBuilder()
                         .setIndex(snapshot.getIndex())
                         .setTerm(snapshot.getTerm())
                         .build();
                 entries = List.of();
                 logFiles.reset(start);
-                notes.add("the log goes on after the snapshot at index " + newest + ", which was taken over last");
+                notes.add("reset the log to continue after the installed snapshot at index " + newest);
             }
             snapshots.retain(Set.of(newest));
             RaftLog log = new RaftLog(start, entries, newest, Membership.of(snapshot.getMembership()));

@@ -1,14 +1,14 @@
 package io.skep.raft;
 
 /**
- * How much a manager keeps, in entries and bytes of the log.
+ * Size limits of the Raft log.
  *
- * @param snapshotEntries a snapshot is taken when this many entries were applied since the last one
- * @param snapshotBytes or when these entries have this many bytes
- * @param trailingEntries how many entries before a snapshot are kept, at most, for members that are behind
- * @param trailingBytes and how many bytes of them
- * @param proposalBytes how much may be proposed and not yet applied
- * @param segmentBytes size at which a new log file is begun
+ * @param snapshotEntries the number of applied entries that triggers a snapshot
+ * @param snapshotBytes the size of applied entries that triggers a snapshot
+ * @param trailingEntries the maximum number of entries retained before a snapshot, for slow followers
+ * @param trailingBytes the maximum size of those entries
+ * @param proposalBytes the maximum size of proposed but unapplied entries
+ * @param segmentBytes the size at which a new log segment starts
  */
 public record RaftLimits(
         int snapshotEntries,

@@ -11,8 +11,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The part of the log that is in memory: all entries after a start, of which index and term are known. Bounded because
- * the start follows the snapshots (see {@link RaftLimits}).
+ * The in-memory log: all entries after a start position with a known index and term. Bounded because snapshots advance
+ * the start (see {@link RaftLimits}).
  */
 final class RaftLog {
     static final long UNKNOWN_TERM = -1;
@@ -96,7 +96,7 @@ final class RaftLog {
         noteMembership(entry);
     }
 
-    /** Forgets the entry at an index and all after it. */
+    /** Deletes the entry at an index and all later ones. */
     void truncate(long from) {
         List<RaftEntry> tail = entries.subList((int) (from - startIndex - 1), entries.size());
         for (RaftEntry entry : tail) {
@@ -106,7 +106,7 @@ final class RaftLog {
         memberships.tailMap(from, true).clear();
     }
 
-    /** Forgets the entries up to an index. */
+    /** Discards the entries up to an index. */
     void compact(long upTo) {
         if (upTo <= startIndex) {
             return;
@@ -125,7 +125,7 @@ final class RaftLog {
         }
     }
 
-    /** Forgets everything: a snapshot takes its place. */
+    /** Replaces the whole log with a snapshot position. */
     void reset(long index, long term, Membership membership) {
         entries.clear();
         memberships.clear();
@@ -167,7 +167,7 @@ final class RaftLog {
             try {
                 memberships.put(entry.getIndex(), Membership.of(RaftMembership.parseFrom(entry.getData())));
             } catch (InvalidProtocolBufferException e) {
-                throw new IllegalStateException("entry " + entry.getIndex() + " of the log holds no membership", e);
+                throw new IllegalStateException("failed to parse the membership in log entry " + entry.getIndex(), e);
             }
         }
     }

@@ -40,22 +40,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One manager's part in the agreement on a log: the door of this room.
+ * One manager's Raft member, and the entry point of this module.
  *
- * <p>Threads, all waiting without polling while there is nothing to do:
+ * <p>It runs these threads, none of which polls when idle:
  *
  * <ul>
- *   <li><b>events</b> owns the {@link RaftCore}: it takes what arrived, as a batch, and the time, and hands out the
- *       effects. It never waits for anything but its inbox and the one next deadline.
- *   <li><b>disk</b> does what is to be written or read, in order; writes that gathered while it was busy share a sync.
- *   <li><b>state</b> feeds the state machine, completes futures and calls listeners, in the order of the log, so that a
- *       slow state machine delays no heartbeat.
- *   <li>a <b>snapshot</b> is written by a thread that lives as long as that takes.
+ *   <li><b>events</b> owns the {@link RaftCore}: it passes batches of inputs and the time to the core, and dispatches
+ *       the effects. It blocks only on its inbox, until the next deadline.
+ *   <li><b>disk</b> executes reads and writes in order. Writes that queue up while it is busy share one fsync.
+ *   <li><b>state</b> applies entries, completes futures and calls listeners in log order, so that a slow state machine
+ *       delays no heartbeat.
+ *   <li><b>snapshot</b> is a temporary thread that writes one snapshot.
  * </ul>
  *
- * <p>Bounds: messages that wait for the events thread by number and bytes (more are dropped, as a network may),
- * proposals by {@link RaftLimits#proposalBytes()}, the rest by the core. A batch holds at most {@link #BATCH_MAX}
- * inputs, and the log gets one write for all of them.
+ * <p>Bounds: the inbox is limited in messages and bytes (excess messages are dropped, as a network might), proposals by
+ * {@link RaftLimits#proposalBytes()}, and everything else by the core. A batch has at most {@link #BATCH_MAX} inputs
+ * and causes one log write.
  */
 public final class RaftNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
@@ -68,18 +68,18 @@ public final class RaftNode implements AutoCloseable {
     private static final int DISK_FAILURE_MILLIS = 3000;
 
     /**
-     * Who leads.
+     * The current term and leader.
      *
-     * @param term the newest term that this manager knows
-     * @param leaderId node id of its leader, or null while there is none
-     * @param ready whether this manager leads and has applied every entry of former terms
+     * @param term the latest term known to this manager
+     * @param leaderId the leader's node ID, or null if there is none
+     * @param ready whether this manager is the leader and has applied all entries of earlier terms
      */
     public record Leadership(long term, @Nullable String leaderId, boolean ready) {}
 
     /**
-     * A member as this manager knows it.
+     * This manager's view of a member.
      *
-     * @param reachable whether the leader hears from it; without a leader, whether this manager does
+     * @param reachable whether the leader can reach it; without a leader, whether this manager can
      */
     public record Member(String nodeId, String address, boolean voter, boolean leader, boolean reachable) {}
 
@@ -116,7 +116,7 @@ public final class RaftNode implements AutoCloseable {
     private volatile List<Member> members = List.of();
     private volatile boolean stopping;
     private volatile @Nullable DiskFailure diskFailure;
-    /** Of the thread of the state machine alone. */
+    /** Confined to the state machine thread. */
     private boolean stateEnds;
 
     private RaftNode(RaftSettings settings, RaftTransport transport, ReplicatedState state, RaftFiles.Opened opened) {
@@ -145,19 +145,19 @@ public final class RaftNode implements AutoCloseable {
         return start(settings, transport, state, RaftFiles::bootstrap);
     }
 
-    /** Waits with an empty log for a leader, or goes on with the log that is there. */
+    /** Opens the existing log, or waits for a leader with an empty one. */
     public static RaftNode join(RaftSettings settings, RaftTransport transport, ReplicatedState state)
             throws IOException {
         return start(settings, transport, state, RaftFiles::join);
     }
 
-    /** Goes on with the log that is there. */
+    /** Opens the existing log. */
     public static RaftNode open(RaftSettings settings, RaftTransport transport, ReplicatedState state)
             throws IOException {
         return start(settings, transport, state, RaftFiles::open);
     }
 
-    /** Goes on with the log that is there as its only member. */
+    /** Opens the existing log as its only member. */
     public static RaftNode forceNew(RaftSettings settings, RaftTransport transport, ReplicatedState state)
             throws IOException {
         return start(settings, transport, state, RaftFiles::forceNew);
@@ -173,7 +173,7 @@ public final class RaftNode implements AutoCloseable {
         Disk disk = new FileDisk(settings.directory());
         try {
             RaftFiles.Opened opened = opener.open(disk, settings);
-            opened.notes().forEach(LOG::warn);
+            opened.notes().forEach(note -> LOG.warn("raft: {}", note));
             if (opened.snapshot().getIndex() > 0) {
                 try (SnapshotFiles.Reader reader =
                         opened.snapshots().read(opened.snapshot().getIndex())) {
@@ -246,7 +246,7 @@ public final class RaftNode implements AutoCloseable {
                 .map(DiskFailure::reason);
     }
 
-    /** Completes when this manager's part has ended: normally by {@link #close()}, else with the reason. */
+    /** Completes when this node stops: normally after {@link #close()}, otherwise with the cause. */
     public CompletableFuture<Void> stopped() {
         return stopped.copy();
     }
@@ -260,14 +260,14 @@ public final class RaftNode implements AutoCloseable {
         synchronized (proposing) {
             if (term == refusedTerm) {
                 return CompletableFuture.failedFuture(
-                        new RaftException(Kind.NOT_LEADER, "leadership of term " + term + " was given up"));
+                        new RaftException(Kind.NOT_LEADER, "this manager stepped down as leader of term " + term));
             }
             long bytes = proposedBytes.addAndGet(entry.size());
             if (bytes > limits.proposalBytes()) {
                 proposedBytes.addAndGet(-entry.size());
                 // Later entries may build on this one, so none of this term may follow it.
                 refusedTerm = term;
-                String reason = "more than " + limits.proposalBytes() + " bytes of entries wait to be committed";
+                String reason = "uncommitted entries exceed " + limits.proposalBytes() + " bytes";
                 inbox.add(new Input.GiveUp(reason));
                 return CompletableFuture.failedFuture(new RaftException(Kind.NOT_LEADER, reason));
             }
@@ -293,31 +293,35 @@ public final class RaftNode implements AutoCloseable {
         return request(0, Input.Transfer::new).thenApply(index -> null);
     }
 
-    /** Writes all files anew with the current key; completes when none that another key opens is left. */
+    /** Re-encrypts all files with the current key. Completes when no file uses another key. */
     public CompletableFuture<Void> rewriteWithCurrentKey() {
         return request(0, Input.Rewrite::new).thenApply(index -> null);
     }
 
-    /** Takes a hint where a member may be reached, until it says so itself. */
+    /** Adds a hint about a member's address, which is used until the member reports its own. */
     public void learnAddress(String nodeId, String address) {
         inbox.add(new Input.LearnAddress(nodeId, address));
     }
 
-    /** Hands leadership over if this manager leads and another can be reached, within 1.5 s, and ends. */
+    /** Transfers leadership if possible, waiting up to 1.5 s, and stops. */
     @Override
     public void close() {
         if (!stopping && selfId.equals(leadership.leaderId()) && members.size() > 1) {
             try {
                 transferLeadership().get(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (ExecutionException | TimeoutException e) {
-                LOG.info("leadership was not handed over: {}", e.getMessage());
+                LOG.info(
+                        "raft: failed to transfer leadership: {}",
+                        e instanceof ExecutionException && e.getCause() != null
+                                ? e.getCause().getMessage()
+                                : "timed out");
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }
         stop();
         join(threads);
-        // After the state thread, which starts them. Whoever closes may delete the folder next, or open it again.
+        // After the state thread, which starts them. The caller may delete or reopen the directory next.
         join(snapshotWriters);
     }
 
@@ -350,7 +354,7 @@ public final class RaftNode implements AutoCloseable {
     }
 
     private static RaftException closed() {
-        return new RaftException(Kind.UNKNOWN, "this manager stops");
+        return new RaftException(Kind.UNKNOWN, "this manager is stopping");
     }
 
     private void settle(long ticket, long index, @Nullable RaftException failure) {
@@ -383,7 +387,7 @@ public final class RaftNode implements AutoCloseable {
         try {
             loop.run();
         } catch (InterruptedException e) {
-            fail(new IllegalStateException("a thread of the log was interrupted", e));
+            fail(new IllegalStateException("a Raft thread was interrupted", e));
         } catch (IOException | RuntimeException | Error e) {
             fail(e);
         }
@@ -395,7 +399,7 @@ public final class RaftNode implements AutoCloseable {
     }
 
     private void fail(Throwable reason) {
-        LOG.error("this manager ends its part in the log", reason);
+        LOG.error("raft: node stopped after a fatal error", reason);
         stopped.completeExceptionally(reason);
         stop();
     }
@@ -448,9 +452,9 @@ public final class RaftNode implements AutoCloseable {
                 case Send send -> transport.send(send.to(), send.address(), send.message());
                 case Note note -> {
                     if (note.warning()) {
-                        LOG.warn(note.text());
+                        LOG.warn("raft: {}", note.text());
                     } else {
-                        LOG.info(note.text());
+                        LOG.info("raft: {}", note.text());
                     }
                 }
                 case MachineEffect work -> stateWork.add(() -> perform(work));
@@ -536,7 +540,7 @@ public final class RaftNode implements AutoCloseable {
                 try (SnapshotFiles.Reader reader = snapshots.read(restore.index())) {
                     state.restore(reader);
                 } catch (IOException e) {
-                    throw new IllegalStateException("the snapshot of the leader cannot be taken over", e);
+                    throw new IllegalStateException("failed to restore the leader's snapshot", e);
                 }
                 inbox.add(new Input.Applied(restore.index()));
             }
@@ -559,7 +563,7 @@ public final class RaftNode implements AutoCloseable {
             snapshots.write(take.meta(), frozen::writeTo);
             inbox.add(new Input.SnapshotTaken(take.meta()));
         } catch (IOException | RuntimeException e) {
-            LOG.debug("snapshot at index {} failed", take.meta().getIndex(), e);
+            LOG.debug("raft: failed to write snapshot at index {}", take.meta().getIndex(), e);
             inbox.add(new Input.SnapshotFailed(
                     take.meta().getIndex(), Objects.requireNonNullElse(e.getMessage(), e.toString())));
         }

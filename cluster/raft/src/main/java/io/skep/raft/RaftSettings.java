@@ -3,14 +3,14 @@ package io.skep.raft;
 import java.nio.file.Path;
 
 /**
- * What a manager brings to the log.
+ * The Raft settings of one manager.
  *
- * @param selfId its node id
- * @param address host:port at which the other managers reach it
- * @param directory where its files are kept; made when missing, used by this process alone
- * @param keys what they are encrypted with
- * @param timing when it loses patience
- * @param limits how much it keeps
+ * @param selfId its node ID
+ * @param address the host:port advertised to other managers
+ * @param directory the data directory; created if missing, and used exclusively by this process
+ * @param keys the encryption keys of its files
+ * @param timing the heartbeat and election timeouts
+ * @param limits the log size limits
  */
 public record RaftSettings(
         String selfId, String address, Path directory, KeyRing keys, RaftTiming timing, RaftLimits limits) {
@@ -20,7 +20,7 @@ public record RaftSettings(
 
     public RaftSettings {
         if (selfId.isEmpty()) {
-            throw new IllegalArgumentException("a manager needs a node id");
+            throw new IllegalArgumentException("node ID must not be empty");
         }
     }
 }

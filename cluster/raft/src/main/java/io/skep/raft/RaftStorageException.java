@@ -2,17 +2,17 @@ package io.skep.raft;
 
 import java.io.IOException;
 
-/** The files of the log cannot be used; the message names the file, the reason and the way out. */
+/** Thrown when the Raft files are unusable. The message names the file, the cause and the fix. */
 public final class RaftStorageException extends IOException {
-    /** What is wrong. */
+    /** The cause of the failure. */
     public enum Reason {
-        /** A file holds what was never written to it, or one is missing. */
+        /** A file is corrupt or missing. */
         DAMAGED,
-        /** A file was encrypted with a key that is not at hand. */
+        /** A file was encrypted with an unavailable key. */
         WRONG_KEY,
         /** Another process uses the directory. */
         IN_USE,
-        /** There is no log yet where there should be one, or one where there should be none. */
+        /** A log is missing where one is expected, or exists where none is. */
         UNEXPECTED
     }
 

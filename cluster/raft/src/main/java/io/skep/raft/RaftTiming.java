@@ -1,16 +1,16 @@
 package io.skep.raft;
 
 /**
- * When managers lose patience with each other, in milliseconds.
+ * Raft timeouts, in milliseconds.
  *
- * @param heartbeatMillis how often a leader says that it leads
- * @param leaseMillis for how long after a leader's word a manager refuses to help depose it
- * @param electionMinMillis silence of the leader after which a manager may stand for election
- * @param electionMaxMillis silence after which it surely does; a leader that does not hear from a majority for as long
- *     stops leading
+ * @param heartbeatMillis the leader's heartbeat interval
+ * @param leaseMillis the time after leader contact during which a follower rejects vote requests
+ * @param electionMinMillis the minimum election timeout
+ * @param electionMaxMillis the maximum election timeout; a leader without contact to a majority for this long steps
+ *     down
  */
 public record RaftTiming(int heartbeatMillis, int leaseMillis, int electionMinMillis, int electionMaxMillis) {
-    /** A silent leader is replaced within 1.2 s, and one message per peer and 350 ms is all that idleness costs. */
+    /** Replaces an unreachable leader within 1.2 s, at an idle cost of one message per peer every 350 ms. */
     public static final RaftTiming DEFAULT = new RaftTiming(350, 600, 750, 1050);
 
     public RaftTiming {
@@ -18,8 +18,10 @@ public record RaftTiming(int heartbeatMillis, int leaseMillis, int electionMinMi
                 || leaseMillis <= heartbeatMillis
                 || electionMinMillis <= leaseMillis
                 || electionMaxMillis <= electionMinMillis) {
-            throw new IllegalArgumentException("heartbeat < lease < shortest < longest election timeout must hold, not "
-                    + heartbeatMillis + ", " + leaseMillis + ", " + electionMinMillis + ", " + electionMaxMillis);
+            throw new IllegalArgumentException(
+                    "invalid Raft timing: expected 0 < heartbeat < lease < minimum < maximum election timeout, got "
+                            + heartbeatMillis + ", " + leaseMillis + ", " + electionMinMillis + ", "
+                            + electionMaxMillis);
         }
     }
 }

@@ -3,10 +3,10 @@ package io.skep.raft;
 import io.skep.wire.RaftMessage;
 
 /**
- * Carries messages between managers; the port that the manager's gRPC server fills.
+ * Transports Raft messages between managers. Implemented by the manager's gRPC server.
  *
- * <p>Messages may be lost, repeated and overtaken. What it must not do is block, keep more than a bounded number of
- * bytes per peer (it drops the newest instead), or name a sender whose certificate it did not check.
+ * <p>Messages may be lost, duplicated or reordered. An implementation must not block, must bound the bytes queued per
+ * peer (by dropping the newest), and must verify the certificate of every sender that it names.
  */
 public interface RaftTransport {
     /**
@@ -27,14 +27,14 @@ public interface RaftTransport {
     /** Ends delivery and closes the connections. */
     void stop();
 
-    /** Takes what arrives. */
+    /** Receives messages and connection events. */
     interface Receiver {
-        /** A peer, proved by its certificate to be that node, sent a message. */
+        /** Delivers a message from a peer that was authenticated by its certificate. */
         void received(String fromNodeId, RaftMessage message);
 
         /**
-         * A connection with a peer that worked broke, whoever had opened it. When the peer leads, this starts an
-         * election almost at once, so it is told at the first sign (reset, end of stream), not after a timeout.
+         * Reports that an established connection to a peer broke, whichever side opened it. If the peer is the leader
+         * this starts an election almost immediately, so report the first sign (reset, end of stream), not a timeout.
          */
         void disconnected(String nodeId);
     }

@@ -6,9 +6,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * What the log keeps equal on all managers. Called by one thread at a time, in the order of the log, except that
- * {@link Frozen#writeTo} runs beside later calls. An exception other than of {@link Frozen#writeTo} ends the manager's
- * part in the log: its state cannot be trusted to be that of the others.
+ * The state machine that Raft replicates. Called by one thread at a time in log order, except that
+ * {@link Frozen#writeTo} runs concurrently with later calls. An exception from any other method stops the Raft node,
+ * because its state may have diverged.
  */
 public interface ReplicatedState {
     void apply(long index, ByteString entry);
@@ -17,7 +17,7 @@ public interface ReplicatedState {
 
     void restore(InputStream in) throws IOException;
 
-    /** A state that does not change any more. */
+    /** An immutable point-in-time view of the state. */
     interface Frozen {
         void writeTo(OutputStream out) throws IOException;
     }

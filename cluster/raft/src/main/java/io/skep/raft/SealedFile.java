@@ -23,23 +23,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file of encrypted frames.
  *
- * <p>It begins with a header in clear text: magic, version, purpose, id of the data key, 16 bytes of salt, 8 bytes that
- * tell whether a key is the right one, CRC. Frames are encrypted with AES-256-GCM under a key derived from the data key
- * and the salt, so that random nonces of one file never meet those of another. A frame is bound to its place in the
- * file: it is authenticated together with its header and offset.
+ * <p>The unencrypted header contains: magic, version, purpose, data key ID, 16 bytes of salt, an 8-byte key check value
+ * and a CRC. Frames are encrypted with AES-256-GCM under a key derived from the data key and the salt, so random nonces
+ * cannot collide across files. Each frame is authenticated together with its header and offset, which binds it to its
+ * position.
  *
- * <p>Checksums tell an accident from a wrong key. Each frame also says how much of the file was on stable storage when
- * it was written. That tells a torn tail from damage: what follows the last such promise may be missing, what lies
- * before it may not.
+ * <p>Checksums distinguish corruption from a wrong key. Each frame also records how much of the file was synced when it
+ * was written. This distinguishes a torn tail from corruption: data after the last recorded sync point may be missing,
+ * data before it may not.
  *
- * <p>Frame: magic u16, type u8, zero u8, length u32 of the sealed bytes, synced u64, CRC32C u32 of these and the
- * offset; nonce 12, ciphertext, tag 16 (length counts these three); CRC32C u32 of the sealed bytes. All big endian.
+ * <p>Frame layout, big endian: magic u16, type u8, zero u8, length u32 of the encrypted part, synced u64, CRC32C u32 of
+ * these and the offset; the encrypted part (nonce 12, ciphertext, tag 16); CRC32C u32 of the encrypted part.
  */
 final class SealedFile implements Closeable {
     static final int FRAME_HEADER_BYTES = 20;
     static final int FRAME_OVERHEAD_BYTES = FRAME_HEADER_BYTES + 12 + 16 + 4;
 
-    /** No frame is longer, so that a damaged length is not believed. */
+    /** The maximum frame size, which guards against a corrupt length field. */
     static final int FRAME_BYTES_MAX = 64 << 20;
 
     private static final long MAGIC = 0x534b_4550_5241_4654L;
@@ -51,7 +51,7 @@ final class SealedFile implements Closeable {
     private static final int TAG_BYTES = 16;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    /** What a file holds; the number is part of the format. */
+    /** The file type. Its number is part of the format. */
     enum Purpose {
         LOG(1),
         SNAPSHOT(2);
@@ -64,14 +64,14 @@ final class SealedFile implements Closeable {
     }
 
     /**
-     * A frame that was read.
+     * A decrypted frame.
      *
-     * @param offset where it begins
-     * @param end where the next one begins
+     * @param offset the offset of this frame
+     * @param end the offset of the next frame
      */
     record Frame(long offset, long end, int type, ByteString payload) {}
 
-    /** Bytes that are no frame, and why. */
+    /** Thrown when bytes are not a valid frame. */
     static final class BadFrameException extends Exception {
         BadFrameException(String message) {
             super(message);
@@ -97,7 +97,7 @@ final class SealedFile implements Closeable {
         try {
             this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java runtime lacks AES/GCM", e);
+            throw new IllegalStateException("this Java runtime does not support AES/GCM", e);
         }
     }
 
@@ -105,7 +105,7 @@ final class SealedFile implements Closeable {
     static SealedFile create(Disk disk, String name, Purpose purpose, DataKey dataKey) throws IOException {
         byte[] id = dataKey.id().getBytes(StandardCharsets.UTF_8);
         if (id.length < 1 || id.length > 64) {
-            throw new IllegalArgumentException("the id of a data key has 1 to 64 bytes: " + dataKey.id());
+            throw new IllegalArgumentException("invalid data key ID \"" + dataKey.id() + "\": expected 1 to 64 bytes");
         }
         byte[] salt = new byte[SALT_BYTES];
         RANDOM.nextBytes(salt);
@@ -145,26 +145,26 @@ final class SealedFile implements Closeable {
         file.read(0, header);
         header.flip();
         if (header.remaining() < headerBytes(1) || header.getLong() != MAGIC) {
-            throw damaged(where, 0, "it does not begin as a file of the log does");
+            throw damaged(where, 0, "not a Raft log or snapshot file");
         }
         byte version = header.get();
         byte number = header.get();
         int idLength = header.get();
         if (idLength < 1 || idLength > 64 || header.limit() < headerBytes(idLength)) {
-            throw damaged(where, 10, "its header is cut off or overwritten");
+            throw damaged(where, 10, "truncated or overwritten file header");
         }
         int length = headerBytes(idLength);
         if (header.getInt(length - 4) != checksum(header.array(), 0, length - 4, 0)) {
-            throw damaged(where, 0, "the checksum of its header is wrong");
+            throw damaged(where, 0, "file header checksum mismatch");
         }
         if (version != VERSION) {
             throw new RaftStorageException(
                     Reason.UNEXPECTED,
-                    where + " has format " + version + ", this version reads " + VERSION
-                            + ": start the version that wrote it");
+                    where + " has format version " + version + ", expected " + VERSION
+                            + ": start the Skep version that wrote it");
         }
         if (number != purpose.number) {
-            throw damaged(where, 9, "it holds something else than its name says");
+            throw damaged(where, 9, "the file type does not match the file name");
         }
         byte[] id = new byte[idLength];
         byte[] salt = new byte[SALT_BYTES];
@@ -175,29 +175,29 @@ final class SealedFile implements Closeable {
         if (dataKey == null) {
             throw new RaftStorageException(
                     Reason.WRONG_KEY,
-                    where + " was encrypted with the key \"" + keyId + "\", which this manager does not have."
-                            + " Its log is whole: bring back the key file that belongs to it");
+                    where + " was encrypted with key \"" + keyId + "\", which this manager does not have;"
+                            + " the log is intact, restore the matching key file");
         }
         SecretKeySpec key = derive(dataKey, salt);
         if (!MessageDigest.isEqual(check, check(key))) {
             throw new RaftStorageException(
                     Reason.WRONG_KEY,
-                    where + " was encrypted with another key than the \"" + keyId + "\" that this manager has."
-                            + " Its log is whole: bring back the key file that belongs to it");
+                    where + " was encrypted with a different key than this manager's key \"" + keyId + "\";"
+                            + " the log is intact, restore the matching key file");
         }
         return new SealedFile(file, where, keyId, key, length, file.size());
     }
 
-    /** Returns the exception for bytes that are not what was written. */
+    /** Returns the exception for a corrupt file. */
     static RaftStorageException damaged(String where, long offset, String reason) {
         return new RaftStorageException(
                 Reason.DAMAGED,
-                where + " is damaged at offset " + offset + ": " + reason
-                        + ". This manager must not go on with it, for it may have forgotten what it promised to others."
-                        + " If other managers run: take this one out (docker node demote or docker node rm there,"
-                        + " docker swarm leave --force here), which removes the directory, and join it again as a"
-                        + " manager. If it was the only one: docker swarm init --force-new-cluster keeps what can"
-                        + " still be read");
+                where + " is corrupt at offset " + offset + ": " + reason
+                        + ". This manager cannot start, because it may have lost votes or acknowledged entries."
+                        + " If other managers are running: remove this one (docker node demote or docker node rm on"
+                        + " another manager, then docker swarm leave --force here, which deletes the directory) and"
+                        + " join it again as a manager. If it is the only manager: docker swarm init"
+                        + " --force-new-cluster recovers the readable entries");
     }
 
     String where() {
@@ -235,7 +235,7 @@ final class SealedFile implements Closeable {
             int count = cipher.doFinal(payload, 0, payload.length, frame.array(), frame.position());
             frame.position(frame.position() + count);
         } catch (GeneralSecurityException e) {
-            throw new IOException("cannot encrypt a frame of " + where, e);
+            throw new IOException("failed to encrypt a frame of " + where, e);
         }
         frame.putInt(checksum(frame.array(), FRAME_HEADER_BYTES, sealedBytes, 0));
         frame.flip();
@@ -249,7 +249,7 @@ final class SealedFile implements Closeable {
         synced = size;
     }
 
-    /** Cuts the file, and makes that last. */
+    /** Truncates the file durably. */
     void truncate(long newSize) throws IOException {
         file.truncate(newSize);
         file.sync();
@@ -259,7 +259,7 @@ final class SealedFile implements Closeable {
 
     byte[] readAll() throws IOException {
         if (size > Integer.MAX_VALUE - 16) {
-            throw damaged(where, 0, "it has " + size + " bytes, more than is ever written");
+            throw damaged(where, 0, "file is too large (" + size + " bytes)");
         }
         ByteBuffer all = ByteBuffer.allocate((int) size);
         int count = file.read(0, all);
@@ -293,9 +293,9 @@ final class SealedFile implements Closeable {
             byte[] payload = cipher.doFinal(bytes, from + NONCE_BYTES, sealedBytes - NONCE_BYTES);
             return new Frame(offset, offset + FRAME_HEADER_BYTES + sealedBytes + 4, type, ByteString.copyFrom(payload));
         } catch (AEADBadTagException e) {
-            throw new BadFrameException("a record was altered by someone who does not have the key");
+            throw new BadFrameException("record authentication failed: it was modified without the key");
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("cannot decrypt " + where, e);
+            throw new IllegalStateException("failed to decrypt " + where, e);
         }
     }
 
@@ -308,25 +308,25 @@ final class SealedFile implements Closeable {
     private static @Nullable String problem(byte[] bytes, int position, int limit, long offset) {
         int remaining = limit - position;
         if (remaining < FRAME_HEADER_BYTES) {
-            return "the last record is cut off in its header";
+            return "truncated record header";
         }
         ByteBuffer frame = ByteBuffer.wrap(bytes);
         if (frame.getShort(position) != FRAME_MAGIC
                 || frame.getInt(position + FRAME_HEADER_BYTES - 4)
                         != checksum(bytes, position, FRAME_HEADER_BYTES - 4, offset)) {
-            return "the header of a record is wrong";
+            return "invalid record header";
         }
         int sealedBytes = frame.getInt(position + 4);
         if (sealedBytes < NONCE_BYTES + TAG_BYTES || sealedBytes > FRAME_BYTES_MAX) {
-            return "the length of a record is impossible";
+            return "invalid record length";
         }
         if (remaining < FRAME_HEADER_BYTES + sealedBytes + 4) {
-            return "the last record is cut off";
+            return "truncated record";
         }
         int from = position + FRAME_HEADER_BYTES;
         return frame.getInt(from + sealedBytes) == checksum(bytes, from, sealedBytes, 0)
                 ? null
-                : "the checksum of a record is wrong";
+                : "record checksum mismatch";
     }
 
     @Override
@@ -368,7 +368,7 @@ final class SealedFile implements Closeable {
             mac.update(label);
             return mac.doFinal(salt);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java runtime lacks HmacSHA256", e);
+            throw new IllegalStateException("this Java runtime does not support HmacSHA256", e);
         }
     }
 }

@@ -15,10 +15,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots on disk, one file each: meta data, chunks of equal size, and an end that counts them.
+ * Stores snapshots, one per file: metadata, fixed-size chunks, and an end record that counts them.
  *
- * <p>A snapshot appears under its name when all of it is on stable storage. Several threads may write and read
- * different snapshots at once.
+ * <p>A snapshot gets its final name once it is completely on stable storage. Different snapshots may be read and
+ * written concurrently.
  */
 final class SnapshotFiles {
     /** Plain bytes of each chunk but the last; also what one message carries to a member that is behind. */
@@ -30,7 +30,7 @@ final class SnapshotFiles {
     private static final int CHUNK = 2;
     private static final int END = 3;
 
-    /** Writes the state that a snapshot is to hold. */
+    /** Writes the contents of a snapshot. */
     @FunctionalInterface
     interface Content {
         void writeTo(OutputStream out) throws IOException;
@@ -102,7 +102,7 @@ final class SnapshotFiles {
         return name.matches("snapshot-\\d{20}") ? Long.parseLong(name.substring(PREFIX.length())) : 0;
     }
 
-    /** A snapshot that is being written. Closed before it is finished, it leaves nothing behind. */
+    /** Writes one snapshot. Closing it before it is finished deletes the partial file. */
     final class Writer extends OutputStream {
         private final RaftSnapshotMeta meta;
         private final String temporary;
@@ -148,7 +148,7 @@ final class SnapshotFiles {
             }
         }
 
-        /** Makes the snapshot last; returns the size of its file. */
+        /** Makes the snapshot durable; returns the size of its file. */
         long finish() throws IOException {
             flushChunk();
             file.append(
@@ -187,7 +187,7 @@ final class SnapshotFiles {
     /** One chunk of a snapshot. */
     record Chunk(ByteString data, boolean last) {}
 
-    /** A snapshot that is being read. A snapshot that is not whole throws DAMAGED. */
+    /** Reads one snapshot. Throws DAMAGED if it is corrupt or incomplete. */
     final class Reader extends InputStream {
         private final SealedFile file;
         private final RaftSnapshotMeta meta;
@@ -206,7 +206,7 @@ final class SnapshotFiles {
                 next = firstChunk;
             } catch (InvalidProtocolBufferException e) {
                 file.close();
-                throw SealedFile.damaged(file.where(), file.headerBytes(), "a record holds something else");
+                throw SealedFile.damaged(file.where(), file.headerBytes(), "failed to parse record");
             } catch (IOException | RuntimeException e) {
                 file.close();
                 throw e;
@@ -261,7 +261,7 @@ final class SnapshotFiles {
             if (frame.type() == END) {
                 RaftSnapshotEnd end = RaftSnapshotEnd.parseFrom(frame.payload());
                 if (end.getChunks() != chunks || end.getBytes() != bytes) {
-                    throw SealedFile.damaged(file.where(), next, "it does not have as many bytes as were written");
+                    throw SealedFile.damaged(file.where(), next, "the snapshot size does not match its end record");
                 }
                 return false;
             }
@@ -276,7 +276,7 @@ final class SnapshotFiles {
             try {
                 Frame frame = file.read(offset, 2 * CHUNK_BYTES);
                 if (type != 0 && frame.type() != type) {
-                    throw SealedFile.damaged(file.where(), offset, "another kind of record was expected there");
+                    throw SealedFile.damaged(file.where(), offset, "unexpected record type");
                 }
                 return frame;
             } catch (BadFrameException e) {

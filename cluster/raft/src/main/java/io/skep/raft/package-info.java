@@ -1,4 +1,4 @@
-/** The replicated log: a deterministic Raft core, its files, and the threads that run it. */
+/** Raft consensus: a deterministic core, the encrypted log and snapshots, and the threads that run them. */
 @NullMarked
 package io.skep.raft;
 

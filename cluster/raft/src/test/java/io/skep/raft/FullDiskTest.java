@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** A manager that starts with two entries in its log, on a disk that takes no write at all. */
+/** Tests a manager that starts with two log entries on a disk where every write fails. */
 class FullDiskTest {
     private static List<Effect> readAfterFailedWrite(String... voters) {
         Membership membership = Membership.EMPTY;

@@ -8,7 +8,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A state that is the list of all entries, in order. */
+/** A state machine that records all entries in order. */
 final class ListState implements ReplicatedState {
     private final List<ByteString> entries = new ArrayList<>();
 

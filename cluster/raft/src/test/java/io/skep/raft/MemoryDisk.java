@@ -10,12 +10,9 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A disk in memory that forgets at a loss of power what was not synced, can be full, and can lose power within any
- * operation.
- */
+/** An in-memory disk that can be full, can lose power during any operation, and then loses unsynced data. */
 final class MemoryDisk implements Disk {
-    /** The power is gone in the middle of an operation. */
+    /** Thrown when power is lost during an operation. */
     static final class PowerLoss extends Error {
         private static final long serialVersionUID = 1;
     }
@@ -25,7 +22,7 @@ final class MemoryDisk implements Disk {
         private int synced;
     }
 
-    /** A name given or taken; two names, separated by NUL, for a rename. */
+    /** A created or deleted name; for a rename, two names separated by NUL. */
     private record NameChange(String name, @Nullable Content content) {}
 
     private final RandomGenerator random;

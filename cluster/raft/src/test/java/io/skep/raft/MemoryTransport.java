@@ -7,11 +7,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transports of several managers in one process, found by address. Each delivers on a thread of its own, in order, and
- * can be cut off silently or killed so that its peers notice.
+ * An in-process transport that finds peers by address. Each one delivers in order on its own thread, and can be
+ * partitioned silently or killed so that its peers see a disconnect.
  */
 final class MemoryTransport implements RaftTransport {
-    /** What they share. */
+    /** The network shared by the transports. */
     static final class Net {
         private final Map<String, MemoryTransport> byAddress = new ConcurrentHashMap<>();
 

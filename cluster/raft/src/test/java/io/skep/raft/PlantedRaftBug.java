@@ -2,12 +2,15 @@ package io.skep.raft;
 
 import io.skep.raft.RaftSafety.Rule;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * A bug that breaks one of Raft's safety rules, and that the simulation must find.
  *
  * @param type the class to change
- * @param right text that occurs exactly once in its source
+ * @param right code that occurs exactly once in its source, ignoring whitespace and comments
  * @param wrong the replacement
  */
 record PlantedRaftBug(Rule rule, String name, String type, String right, String wrong) {
@@ -22,7 +25,7 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.PERSISTENCE,
                     "a vote in a known term is not stored",
                     "RaftCore",
-                    "vote = from;\n                hardStateDirty = true;",
+                    "vote = from; hardStateDirty = true;",
                     "vote = from;"),
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
@@ -34,7 +37,7 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.PERSISTENCE,
                     "a new term is not stored",
                     "RaftCore",
-                    "vote = \"\";\n            hardStateDirty = true;",
+                    "vote = \"\"; hardStateDirty = true;",
                     "vote = \"\";"),
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
@@ -64,14 +67,14 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.PERSISTENCE,
                     "the name of a new segment is not synced",
                     "LogFiles",
-                    "segment.name());\n            disk.syncDirectory();",
+                    "segment.name()); disk.syncDirectory();",
                     "segment.name());"),
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
                     "the last writes of a killed process are not synced",
                     "LogFiles",
-                    "if (isLast) {\n                // A killed",
-                    "if (false) {\n                // A killed"),
+                    "if (isLast) { file.sync();",
+                    "if (false) { file.sync();"),
             new PlantedRaftBug(
                     Rule.ELECTIONS, "two votes in a term", "RaftCore", "&& (vote.isEmpty() || vote.equals(from))", ""),
             new PlantedRaftBug(
@@ -102,8 +105,8 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.ELECTIONS,
                     "pre-votes count as votes",
                     "RaftCore",
-                    "votes.clear();\n        denials.clear();\n        ownVoteSequence",
-                    "denials.clear();\n        ownVoteSequence"),
+                    "votes.clear(); denials.clear(); ownVoteSequence",
+                    "denials.clear(); ownVoteSequence"),
             new PlantedRaftBug(
                     Rule.ELECTIONS,
                     "half of the voters are a majority",
@@ -120,7 +123,7 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.ELECTIONS,
                     "a leader ignores a higher term",
                     "RaftCore",
-                    "becomeFollower(message.getTerm(), null);\n            return null;",
+                    "becomeFollower(message.getTerm(), null); return null;",
                     "return null;"),
             new PlantedRaftBug(
                     Rule.REPLICATION,
@@ -144,7 +147,7 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.REPLICATION,
                     "a match with the previous leader counts for the next",
                     "RaftCore",
-                    "verified = commit;\n            answeredMatch",
+                    "verified = commit; answeredMatch",
                     "answeredMatch"),
             new PlantedRaftBug(
                     Rule.COMMITMENT,
@@ -219,14 +222,14 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.MEMBERSHIP,
                     "two changes are uncommitted at once",
                     "RaftCore",
-                    "&& log.membershipIndex() <= commit\n                && transferTarget",
+                    "&& log.membershipIndex() <= commit && transferTarget",
                     "&& transferTarget"),
             new PlantedRaftBug(
                     Rule.MEMBERSHIP,
                     "a new leader changes the membership at once",
                     "RaftCore",
-                    "&& commit >= firstOwnIndex\n",
-                    "\n"),
+                    "&& commit >= firstOwnIndex &&",
+                    "&&"),
             new PlantedRaftBug(
                     Rule.MEMBERSHIP,
                     "a truncated configuration stays in use",
@@ -263,6 +266,29 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     "RaftCore",
                     "answer.getId() == readId && ",
                     ""));
+
+    /** Matches a string or character literal (group 1), or a comment. */
+    private static final Pattern LITERAL_OR_COMMENT =
+            Pattern.compile("(\"(?:\\\\.|[^\"\\\\])*+\"|'(?:\\\\.|[^'\\\\])*+')|//[^\\n]*|(?s:/\\*.*?\\*/)");
+
+    /** Returns how often {@code right} occurs in the code of a source file. */
+    long occurrences(String source) {
+        return matcher(source).results().count();
+    }
+
+    /** Returns the source with the bug planted and without comments. */
+    String plant(String source) {
+        return matcher(source).replaceFirst(Matcher.quoteReplacement(wrong));
+    }
+
+    private Matcher matcher(String source) {
+        String code = LITERAL_OR_COMMENT.matcher(source).replaceAll(match -> match.group(1) == null ? " " : "$1");
+        String pattern = right.chars()
+                .filter(c -> !Character.isWhitespace(c))
+                .mapToObj(c -> Pattern.quote(Character.toString(c)))
+                .collect(Collectors.joining("\\s*"));
+        return Pattern.compile(pattern).matcher(code);
+    }
 
     @Override
     public String toString() {

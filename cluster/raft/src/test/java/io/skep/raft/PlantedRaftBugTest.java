@@ -15,14 +15,13 @@ import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Proves the simulation: each planted bug must break a safety rule, not merely crash or stall the cluster. */
+/** Validates the simulation: each planted bug must violate a safety rule, not merely crash or stall the cluster. */
 final class PlantedRaftBugTest {
     /** Less than a minute on one core. */
     private static final int SEEDS_MAX = 200;
@@ -43,9 +42,7 @@ final class PlantedRaftBugTest {
     @Test
     void allBugsFitTheSources() throws IOException {
         for (PlantedRaftBug bug : PlantedRaftBug.ALL) {
-            assertThat(source(bug).split(Pattern.quote(bug.right()), -1))
-                    .as("%s", bug)
-                    .hasSize(2);
+            assertThat(bug.occurrences(source(bug))).as("%s", bug).isEqualTo(1);
         }
     }
 
@@ -77,8 +74,7 @@ final class PlantedRaftBugTest {
     }
 
     private void compile(PlantedRaftBug bug) throws IOException {
-        Path file = Files.writeString(
-                directory.resolve(bug.type() + ".java"), source(bug).replace(bug.right(), bug.wrong()));
+        Path file = Files.writeString(directory.resolve(bug.type() + ".java"), bug.plant(source(bug)));
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
         int status = ToolProvider.getSystemJavaCompiler()
                 .run(null, errors, errors, "-proc:none", "-nowarn", "-d", directory.toString(), file.toString());

@@ -20,9 +20,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures three managers in one process, with real files and a transport in memory: what idleness costs, how long a
- * commit takes, and how soon writes are accepted after the leader was killed or cut off. {@code java
- * io.skep.raft.RaftFigures DIRECTORY TRIES}.
+ * Benchmarks three managers in one process, with real files and an in-memory transport: idle CPU, commit latency, and
+ * failover time after the leader is killed or partitioned. Arguments: {@code DIRECTORY TRIES}.
  */
 final class RaftFigures {
     private static final ByteString VALUE = ByteString.copyFrom(new byte[300]);
@@ -189,7 +188,7 @@ final class RaftFigures {
         LockSupport.parkNanos(millis * 1_000_000);
     }
 
-    /** A state that keeps nothing. */
+    /** A state machine that stores nothing. */
     private static final class Nothing implements ReplicatedState {
         @Override
         public void apply(long index, ByteString entry) {}

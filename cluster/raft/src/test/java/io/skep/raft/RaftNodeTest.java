@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Managers with real threads and files in one process. */
+/** Tests Raft nodes with real threads and files in one process. */
 @Timeout(60)
 final class RaftNodeTest {
     /**
@@ -217,7 +217,7 @@ final class RaftNodeTest {
         await(() -> node("a").members().size() == 2);
         node("a").removeMember("absent").get(PATIENCE_SECONDS, TimeUnit.SECONDS);
         assertThatThrownBy(() -> adding.get(PATIENCE_SECONDS, TimeUnit.SECONDS))
-                .hasMessageContaining("manager absent was taken out before it had its vote");
+                .hasMessageContaining("manager absent was removed before it became a voter");
     }
 
     @Test

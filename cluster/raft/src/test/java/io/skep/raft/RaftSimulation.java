@@ -44,10 +44,10 @@ final class RaftSimulation {
     private record Event(long at, long order, Runnable what) {}
 
     /**
-     * What a user waits for.
+     * A pending client request.
      *
-     * @param value of a proposal, or empty
-     * @param mustSee the commit index when a read began, or 0
+     * @param value the proposed value, or empty
+     * @param mustSee the commit index when a read started, or 0
      */
     private record Ticket(String value, long mustSee) {}
 
@@ -410,7 +410,7 @@ final class RaftSimulation {
         }
     }
 
-    /** One manager: its disk, which outlives it, and what runs on it. */
+    /** One simulated manager and its disk, which survives crashes. */
     private final class Machine {
         private final String id;
         private final String address;

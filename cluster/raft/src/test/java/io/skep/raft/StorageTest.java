@@ -29,7 +29,7 @@ import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files of the log: what is repaired, what is refused, and what a failing disk may not do. */
+/** Tests Raft storage: repair of torn writes, rejection of corruption, and behaviour on a failing disk. */
 @Tag("parser")
 final class StorageTest {
     private static final long SEGMENT_BYTES = 2000;
@@ -103,7 +103,7 @@ final class StorageTest {
         bytes[300] ^= 1;
         disk.put("log-000000000002", bytes);
         assertThatThrownBy(() -> LogFiles.open(disk, keys, SEGMENT_BYTES, false))
-                .hasMessageContaining("log-000000000002 is damaged at offset ")
+                .hasMessageContaining("log-000000000002 is corrupt at offset ")
                 .hasMessageContaining("docker swarm leave --force")
                 .hasMessageContaining("--force-new-cluster");
         LogFiles.Opened kept = LogFiles.open(disk, keys, SEGMENT_BYTES, true);
@@ -299,7 +299,7 @@ final class StorageTest {
         }
     }
 
-    /** Bytes of a file that are others, or its end that is missing. */
+    /** Modified bytes in a file, or a truncation. */
     record Damage(int file, int place, ByteString bytes, boolean end) {
         byte[] to(byte[] content) {
             int from = content.length == 0 ? 0 : place % content.length;

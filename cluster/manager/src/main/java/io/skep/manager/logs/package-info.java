@@ -1,0 +1,5 @@
+/** The log broker: routes service and task logs from nodes to subscribers. */
+@NullMarked
+package io.skep.manager.logs;
+
+import org.jspecify.annotations.NullMarked;

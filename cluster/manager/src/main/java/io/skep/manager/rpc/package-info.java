@@ -1,0 +1,5 @@
+/** Infrastructure shared by the manager's services: caller identity, authorization, transports and state watches. */
+@NullMarked
+package io.skep.manager.rpc;
+
+import org.jspecify.annotations.NullMarked;

@@ -10,5 +10,5 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>linux</artifactId>
-  <description>The system calls of Linux that Java lacks.</description>
+  <description>Linux system calls that the JDK lacks.</description>
 </project>

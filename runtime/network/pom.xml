@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>network</artifactId>
-  <description>The networks of one host, from what users ask for to what the kernel does.</description>
+  <description>Container networking on one host: network drivers, DNS, firewall rules and service load balancing.</description>
 
   <dependencies>
     <dependency>

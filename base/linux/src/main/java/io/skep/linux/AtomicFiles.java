@@ -13,7 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
-/** Files that are there as a whole, whenever the machine stops, and folders that go as a whole. */
+/** Crash-safe file writes and deletes, and recursive directory removal. */
 public final class AtomicFiles {
     private AtomicFiles() {}
 
@@ -43,7 +43,7 @@ public final class AtomicFiles {
         DiskSync.directory(file.toAbsolutePath().resolveSibling("."));
     }
 
-    /** Deletes a folder with all that is in it; it does not follow links and it is no error when it is not there. */
+    /** Deletes a directory recursively, if it exists, without following symlinks. */
     public static void deleteTree(Path folder) throws IOException {
         try {
             Files.walkFileTree(folder, new SimpleFileVisitor<>() {

@@ -11,10 +11,11 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * The names of files as texts and back, without loss. To Linux a name is bytes; most are UTF-8, but an archive of old
- * may hold others. A byte that is no UTF-8 is a single low surrogate, U+DC80 to U+DCFF, which no other text has.
+ * Converts file names between bytes and strings without loss. A Linux file name is a byte sequence. Most are UTF-8, but
+ * an old archive may contain others. Each byte that is not valid UTF-8 maps to a lone low surrogate, U+DC80 to U+DCFF,
+ * which no valid string contains.
  *
- * <p>Java's own way from a path to a text loses such bytes. Its way to a URI does not, whatever the locale is.
+ * <p>{@code Path.toString} loses such bytes. {@code Path.toUri} preserves them in every locale.
  */
 public final class FileNames {
     private static final int ESCAPE = 0xdc00;

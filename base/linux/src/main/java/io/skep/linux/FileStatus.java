@@ -6,13 +6,13 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the kernel knows of a file, asked in one call: Java's own way to these numbers takes several times as long,
- * which shows with many small files.
+ * File metadata from a single {@code statx} call. The JDK takes several times as long for the same values, which
+ * matters with many small files.
  *
- * @param mode kind and permission bits
- * @param fileSystem number of the device that the file is on
- * @param device number of the device that the file stands for
- * @param changedNanos when anything of it was changed last, which nobody can set
+ * @param mode file type and permission bits
+ * @param fileSystem number of the device that contains the file
+ * @param device device number, if the file is a device node
+ * @param changedNanos time of the last status change (ctime), which cannot be set
  */
 public record FileStatus(
         int mode,
@@ -32,11 +32,11 @@ public record FileStatus(
     private static final int AT_EMPTY_PATH = 0x1000;
     private static final MemorySegment STATX = NativeCall.function("statx");
 
-    /** Returns the status of what is at a path. */
+    /** Returns the status of the file at a path. */
     public static FileStatus of(String path, boolean follow) throws LinuxException {
         FileStatus found = find(AT_FDCWD, path, follow ? 0 : AT_SYMLINK_NOFOLLOW);
         if (found == null) {
-            throw new LinuxException("look at " + path, LinuxException.ENOENT);
+            throw new LinuxException("stat " + path, LinuxException.ENOENT);
         }
         return found;
     }
@@ -45,16 +45,16 @@ public record FileStatus(
     public static FileStatus of(int descriptor) throws LinuxException {
         FileStatus found = find(descriptor, "", AT_EMPTY_PATH);
         if (found == null) {
-            throw new LinuxException("look at an open file", LinuxException.ENOENT);
+            throw new LinuxException("fstat", LinuxException.ENOENT);
         }
         return found;
     }
 
     /**
-     * Returns the status of what has a name in a folder, which is not followed; null when there is none.
+     * Returns the status of a directory entry without following a symlink, or null if it does not exist.
      *
-     * @param folder descriptor of the folder
-     * @param name without a slash; empty for the folder itself
+     * @param folder descriptor of the directory
+     * @param name without a slash; empty for the directory itself
      */
     public static @Nullable FileStatus find(int folder, String name) throws LinuxException {
         return find(folder, name, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH);
@@ -67,7 +67,7 @@ public record FileStatus(
                 if (call.error() == LinuxException.ENOENT) {
                     return null;
                 }
-                throw call.failure("look at " + path);
+                throw call.failure("stat " + path);
             }
             return new FileStatus(
                     Short.toUnsignedInt(status.get(ValueLayout.JAVA_SHORT, 28)),

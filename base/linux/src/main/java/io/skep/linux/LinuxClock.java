@@ -5,7 +5,7 @@ import java.lang.foreign.ValueLayout;
 import java.time.Instant;
 import java.util.Optional;
 
-/** What the kernel knows of its clock. */
+/** Reads the synchronization state of the kernel clock. */
 public final class LinuxClock {
     private static final int TIMEX_BYTES = 208;
     private static final int TIMEX_SECONDS = 72;
@@ -17,7 +17,7 @@ public final class LinuxClock {
 
     private LinuxClock() {}
 
-    /** Returns whether a program keeps the clock with those of others, whichever program that is. */
+    /** Returns whether any time daemon keeps the clock synchronized. */
     public static boolean isSynchronised() throws LinuxException {
         return synchronisedTime().isPresent();
     }
@@ -27,7 +27,7 @@ public final class LinuxClock {
         try (NativeCall call = new NativeCall()) {
             // All zeros ask and change nothing.
             MemorySegment answer = call.memory(TIMEX_BYTES);
-            int state = call.check(call.call(ADJTIMEX, answer.address()), "ask for the state of the clock");
+            int state = call.check(call.call(ADJTIMEX, answer.address()), "read the clock state");
             return state == NOT_SYNCHRONISED
                     ? Optional.empty()
                     : Optional.of(Instant.ofEpochSecond(answer.get(ValueLayout.JAVA_LONG, TIMEX_SECONDS)));

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Datagrams with both their ends, for sockets that are bound to no address: an answer has to leave from the address
- * that was asked, and of several the kernel would choose any.
+ * Receives and sends datagrams with their local address ({@code IP_PKTINFO}), for sockets bound to the wildcard
+ * address. A reply must come from the address that the request was sent to, but the kernel may pick any local address.
  */
 public final class LinuxDatagrams {
     private static final int IPPROTO_IP = 0;
@@ -44,14 +44,14 @@ public final class LinuxDatagrams {
     private static final MemorySegment RECVMSG = NativeCall.function("recvmsg");
     private static final MemorySegment SENDMSG = NativeCall.function("sendmsg");
 
-    /** Who sent a datagram, and to which address of this machine, each as the kernel writes it. */
+    /** The source and destination of a received datagram, in the kernel's binary format. */
     public record Ends(ByteBuffer remote, ByteBuffer local) {}
 
     public record Datagram(Ends ends, ByteBuffer content) {}
 
     private LinuxDatagrams() {}
 
-    /** Has the kernel tell of each datagram that this socket receives which address it was sent to. */
+    /** Enables {@code IP_PKTINFO}, so that each received datagram reports its destination address. */
     public static void tellEnds(int descriptor) throws IOException {
         boolean four = LinuxSockets.address(descriptor).orElseThrow() instanceof Inet4Address;
         LinuxSockets.setOption(
@@ -59,10 +59,10 @@ public final class LinuxDatagrams {
                 four ? IPPROTO_IP : LinuxSockets.IPPROTO_IPV6,
                 four ? IP_PKTINFO : IPV6_RECVPKTINFO,
                 1,
-                "tell which address was asked");
+                "enable IP_PKTINFO");
     }
 
-    /** Returns a datagram that is there already, or nothing. */
+    /** Receives a datagram without blocking; empty if none is queued. */
     public static Optional<Datagram> receiveNow(int descriptor, int bytesMax) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             MemorySegment name = call.memory(ADDRESS_BYTES);
@@ -96,7 +96,7 @@ public final class LinuxDatagrams {
         return ByteBuffer.wrap(local.toArray(ValueLayout.JAVA_BYTE));
     }
 
-    /** Sends an answer from the address that was asked to who asked it, at once or not at all. */
+    /** Sends a reply from the destination address of the request to its source, without blocking. */
     public static void answer(int descriptor, Ends asked, byte[] content) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             MemorySegment name = call.memory(asked.remote().remaining());

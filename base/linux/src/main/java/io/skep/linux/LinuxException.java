@@ -2,7 +2,7 @@ package io.skep.linux;
 
 import java.io.IOException;
 
-/** The kernel refused what it was asked for. */
+/** A failed system call, with its errno. */
 public final class LinuxException extends IOException {
     public static final int EPERM = 1;
     public static final int ENOENT = 2;
@@ -38,7 +38,7 @@ public final class LinuxException extends IOException {
 
     private final int number;
 
-    /** @param what was asked for */
+    /** @param what the operation that failed */
     public LinuxException(String what, int number) {
         super(what + ": " + text(number));
         this.number = number;
@@ -53,12 +53,12 @@ public final class LinuxException extends IOException {
         return switch (number) {
             case EPERM -> "operation not permitted";
             case ENOENT -> "no such file or directory";
-            case ESRCH -> "no such process or route";
+            case ESRCH -> "no such process";
             case ENXIO -> "no such device or address";
             case EACCES -> "permission denied";
             case EBUSY -> "device or resource busy";
-            case EEXIST -> "it is there already";
-            case EXDEV -> "it leads out of its folder";
+            case EEXIST -> "file exists";
+            case EXDEV -> "invalid cross-device link";
             case ENODEV -> "no such device";
             case ENOTDIR -> "not a directory";
             case EINVAL -> "invalid argument";
@@ -77,7 +77,7 @@ public final class LinuxException extends IOException {
             case 111 -> "connection refused";
             case 113 -> "no route to host";
             case 116 -> "stale file handle";
-            default -> "error " + number;
+            default -> "errno " + number;
         };
     }
 }

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Map;
 
-/** Files, and what is mounted on them. Descriptors that are opened here are not passed on to other programs. */
+/** System calls for files and mounts. All descriptors are opened with {@code O_CLOEXEC}. */
 public final class LinuxFiles {
     /** The extended attribute that gives a program rights; the only one that images keep. */
     public static final String CAPABILITY = "security.capability";
@@ -57,7 +57,7 @@ public final class LinuxFiles {
 
     private LinuxFiles() {}
 
-    /** Opens a file that is there and returns its descriptor. */
+    /** Opens an existing file and returns its descriptor. */
     public static int open(Path path, int flags) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             return call.check(call.call(OPEN, call.pointer(path), flags | O_CLOEXEC), "open " + path);
@@ -65,9 +65,9 @@ public final class LinuxFiles {
     }
 
     /**
-     * Opens a file whose name is resolved as if the folder were the root of all files, so that no link leads out of it.
+     * Opens a file with a directory as the root of path resolution, so that no symlink can escape it.
      *
-     * @param folder descriptor of a folder
+     * @param folder descriptor of the directory
      * @return a descriptor
      */
     public static int openUnder(int folder, String path, int flags) throws LinuxException {
@@ -81,7 +81,7 @@ public final class LinuxFiles {
         }
     }
 
-    /** Makes a file that only its owner may use, where there is none, and returns its descriptor for writing. */
+    /** Creates a new file with mode 0600 and returns its descriptor for writing. */
     public static int createUnder(int folder, String name) throws LinuxException {
         return openUnder(folder, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0600);
     }
@@ -97,7 +97,7 @@ public final class LinuxFiles {
         }
     }
 
-    /** Deletes what has a name in a folder, unless that is a folder itself; tells whether it did. */
+    /** Deletes a directory entry unless it is itself a directory; returns whether it did. */
     public static boolean deleteUnder(int folder, String name) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             if (call.call(UNLINKAT, folder, call.pointer(name), 0) < 0) {
@@ -135,7 +135,7 @@ public final class LinuxFiles {
         }
     }
 
-    /** Takes a mount away; it is no error when nothing is mounted there. */
+    /** Unmounts a path, if anything is mounted there. */
     public static void unmount(Path target, int flags) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             int result = call.call(UMOUNT, call.pointer(target), flags);
@@ -145,23 +145,23 @@ public final class LinuxFiles {
         }
     }
 
-    /** Makes a named pipe that only its owner may use; one that is there is left as it is. */
+    /** Creates a FIFO with mode 0600, unless it exists. */
     public static void makeFifo(Path path) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             if (call.call(MKFIFO, call.pointer(path), 0600) < 0 && call.error() != LinuxException.EEXIST) {
-                throw call.failure("make pipe " + path);
+                throw call.failure("mkfifo " + path);
             }
         }
     }
 
     /**
-     * Makes a device node or a named pipe.
+     * Creates a device node or a FIFO.
      *
-     * @param mode kind and permission bits
+     * @param mode file type and permission bits
      */
     public static void makeNode(Path path, int mode, long major, long minor) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            call.check(call.call(MKNOD, call.pointer(path), mode, device(major, minor)), "make node " + path);
+            call.check(call.call(MKNOD, call.pointer(path), mode, device(major, minor)), "mknod " + path);
         }
     }
 
@@ -214,7 +214,7 @@ public final class LinuxFiles {
     public static void setModified(Path path, Instant time) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             int result = call.call(UTIMENSAT, AT_FDCWD, call.pointer(path), times(call, time), AT_SYMLINK_NOFOLLOW);
-            call.check(result, "set the time of " + path);
+            call.check(result, "set modification time of " + path);
         }
     }
 
@@ -230,30 +230,30 @@ public final class LinuxFiles {
     /** Sets whom a file belongs to; links are not followed. */
     public static void setOwner(Path path, long uid, long gid) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            call.check(call.call(LCHOWN, call.pointer(path), uid, gid), "set the owner of " + path);
+            call.check(call.call(LCHOWN, call.pointer(path), uid, gid), "chown " + path);
         }
     }
 
     /**
-     * Says all that there is to say of a file that was just written.
+     * Sets the owner, mode, extended attributes and modification time of a newly written file.
      *
      * @param mode permission bits
-     * @param attributes extended ones, by name
+     * @param attributes extended attributes, by name
      */
     public static void describe(
             int descriptor, long uid, long gid, int mode, Map<String, byte[]> attributes, Instant modified)
             throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             // The owner first: a change takes the set-user-id bit and capabilities away.
-            call.check(call.call(FCHOWN, descriptor, uid, gid), "set the owner of a file");
-            call.check(call.call(FCHMOD, descriptor, mode), "set the permissions of a file");
+            call.check(call.call(FCHOWN, descriptor, uid, gid), "fchown");
+            call.check(call.call(FCHMOD, descriptor, mode), "fchmod");
             for (Map.Entry<String, byte[]> each : attributes.entrySet()) {
                 byte[] value = each.getValue();
                 int result = call.call(
                         FSETXATTR, descriptor, call.pointer(each.getKey()), call.pointer(value), value.length, 0);
                 call.check(result, "set attribute " + each.getKey());
             }
-            call.check(call.call(FUTIMENS, descriptor, times(call, modified)), "set the time of a file");
+            call.check(call.call(FUTIMENS, descriptor, times(call, modified)), "set modification time");
         }
     }
 }

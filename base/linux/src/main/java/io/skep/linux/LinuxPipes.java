@@ -4,7 +4,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.ref.Reference;
 
-/** Reading and writing without waiting, and waiting for many descriptors at once (epoll). */
+/** Non-blocking reads and writes, and epoll. */
 public final class LinuxPipes {
     public static final int EPOLLIN = 1;
     public static final int EPOLLOUT = 4;
@@ -33,14 +33,14 @@ public final class LinuxPipes {
 
     private LinuxPipes() {}
 
-    /** Lets a pipe hold so many bytes; one that may not is left as it is. */
+    /** Sets the capacity of a pipe; failures are ignored. */
     public static void setPipeSize(int descriptor, int bytes) {
         try (NativeCall call = new NativeCall()) {
             var _ = call.call(FCNTL, descriptor, F_SETPIPE_SZ, bytes);
         }
     }
 
-    /** Returns how many bytes were read, 0 at the end, or -1 when there are none at the moment. */
+    /** Returns the number of bytes read, 0 at end of file, or -1 if the read would block. */
     public static int read(int descriptor, MemorySegment into) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             while (true) {
@@ -61,9 +61,7 @@ public final class LinuxPipes {
         }
     }
 
-    /**
-     * Returns how many bytes were written, -1 when there is no room at the moment, or -2 when nobody reads any more.
-     */
+    /** Returns the number of bytes written, -1 if the write would block, or -2 if the reader has closed the pipe. */
     public static int write(int descriptor, MemorySegment from) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             while (true) {

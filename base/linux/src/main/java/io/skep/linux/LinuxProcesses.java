@@ -2,7 +2,7 @@ package io.skep.linux;
 
 import java.lang.foreign.MemorySegment;
 
-/** Processes that are known by a descriptor, and the namespaces that threads are in. */
+/** System calls for process descriptors (pidfd) and network namespaces. */
 public final class LinuxProcesses {
     private static final long PIDFD_SEND_SIGNAL = 424;
     private static final long PIDFD_OPEN = 434;
@@ -31,14 +31,14 @@ public final class LinuxProcesses {
     /** Gives the calling thread, which must be a platform thread that ends soon, a new network namespace. */
     public static void unshareNetwork() throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            call.check(call.call(UNSHARE, CLONE_NEWNET), "make a network namespace");
+            call.check(call.call(UNSHARE, CLONE_NEWNET), "create network namespace");
         }
     }
 
     /** Moves the calling thread, which must be a platform thread that ends soon, to a network namespace. */
     public static void enterNetwork(int descriptor) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            call.check(call.call(SETNS, descriptor, CLONE_NEWNET), "enter a network namespace");
+            call.check(call.call(SETNS, descriptor, CLONE_NEWNET), "enter network namespace");
         }
     }
 }

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Sockets of kinds that Java has not, and those that were made by others. */
+/** System calls for socket types that the JDK lacks, and for inherited sockets. */
 public final class LinuxSockets {
     public static final int AF_INET = 2;
     public static final int AF_INET6 = 10;
@@ -68,10 +68,10 @@ public final class LinuxSockets {
     }
 
     /**
-     * Returns a socket that has an address, which no other program can take. Who connects to one for streams is refused
-     * until it listens. It belongs to the network namespace of the calling thread for as long as it lives.
+     * Returns a socket that is bound exclusively to an address. A stream socket refuses connections until it listens.
+     * The socket stays in the network namespace of the calling thread.
      *
-     * @param protocol 0 for the usual one of the type
+     * @param protocol 0 for the default protocol of the type
      */
     public static int boundSocket(InetSocketAddress address, int type, int protocol) throws LinuxException {
         boolean four = address.getAddress() instanceof Inet4Address;
@@ -79,17 +79,17 @@ public final class LinuxSockets {
         boolean done = false;
         try (NativeCall call = new NativeCall()) {
             if (!four) {
-                setOption(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, 1, "bind to IPv6 only");
+                setOption(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, 1, "set IPV6_V6ONLY");
             }
             if (type == SOCK_STREAM) {
                 // Connections of an earlier holder of the port that are not quite over do no harm.
-                setOption(descriptor, SOL_SOCKET, SO_REUSEADDR, 1, "use an address again");
+                setOption(descriptor, SOL_SOCKET, SO_REUSEADDR, 1, "set SO_REUSEADDR");
             }
             byte[] name = socketName(address);
             call.check(call.call(BIND, descriptor, call.pointer(name), name.length), "bind " + address);
             if (type == SOCK_STREAM) {
                 // From others that would use the address again it is kept until it listens.
-                setOption(descriptor, SOL_SOCKET, SO_REUSEADDR, 0, "keep an address");
+                setOption(descriptor, SOL_SOCKET, SO_REUSEADDR, 0, "clear SO_REUSEADDR");
             }
             done = true;
             return descriptor;
@@ -100,17 +100,17 @@ public final class LinuxSockets {
         }
     }
 
-    /** Lets a socket for streams take connections. */
+    /** Starts listening on a stream socket. */
     public static void listen(int descriptor) throws LinuxException {
-        setOption(descriptor, SOL_SOCKET, SO_REUSEADDR, 1, "use an address again");
+        setOption(descriptor, SOL_SOCKET, SO_REUSEADDR, 1, "set SO_REUSEADDR");
         try (NativeCall call = new NativeCall()) {
             call.check(call.call(LISTEN, descriptor, BACKLOG), "listen");
         }
     }
 
-    /** Lets a socket send messages of this length, which may be more than usual ones may have. */
+    /** Sets the send buffer size, even beyond the system limit, so that a message of this length fits. */
     public static void allowMessage(int descriptor, int bytes) throws LinuxException {
-        setOption(descriptor, SOL_SOCKET, SO_SNDBUFFORCE, bytes, "send " + bytes + " bytes at once");
+        setOption(descriptor, SOL_SOCKET, SO_SNDBUFFORCE, bytes, "set send buffer size to " + bytes + " bytes");
     }
 
     /**
@@ -121,7 +121,7 @@ public final class LinuxSockets {
      */
     public static void subscribe(int descriptor, int groups, int queueBytes) throws LinuxException {
         try {
-            setOption(descriptor, SOL_SOCKET, SO_RCVBUFFORCE, queueBytes, "enlarge a receive buffer");
+            setOption(descriptor, SOL_SOCKET, SO_RCVBUFFORCE, queueBytes, "set receive buffer size");
         } catch (LinuxException e) {
             // Without privileges the default size has to do.
             if (e.number() != LinuxException.EPERM) {
@@ -140,7 +140,7 @@ public final class LinuxSockets {
 
     /** Lets a netlink socket also receive the notifications of each namespace that has an id in its own. */
     public static void listenToAllNamespaces(int descriptor) throws LinuxException {
-        setOption(descriptor, SOL_NETLINK, NETLINK_LISTEN_ALL_NSID, 1, "listen to other network namespaces");
+        setOption(descriptor, SOL_NETLINK, NETLINK_LISTEN_ALL_NSID, 1, "set NETLINK_LISTEN_ALL_NSID");
     }
 
     /** Reads a socket option that takes its arguments from the buffer it fills. */
@@ -201,9 +201,9 @@ public final class LinuxSockets {
         return InetAddress.getByAddress(Arrays.copyOfRange(name, offset, offset + length));
     }
 
-    /** Lets a socket for ICMP receive only messages of this type. */
+    /** Makes an ICMP socket receive only messages of this type. */
     public static void acceptOnly(int descriptor, int icmpType) throws LinuxException {
-        setOption(descriptor, SOL_RAW, ICMP_FILTER, ~(1 << icmpType), "receive some messages only");
+        setOption(descriptor, SOL_RAW, ICMP_FILTER, ~(1 << icmpType), "set ICMP_FILTER");
     }
 
     /** Sends a datagram at once or not at all. */
@@ -224,7 +224,7 @@ public final class LinuxSockets {
         }
     }
 
-    /** Returns a message that is there already, or nothing. */
+    /** Receives a message without blocking; empty if none is queued. */
     public static Optional<byte[]> receiveNow(int descriptor, int bytesMax) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             MemorySegment message = call.memory(bytesMax);
@@ -250,7 +250,7 @@ public final class LinuxSockets {
         }
     }
 
-    /** Waits for a message and returns as much of it as was asked for. */
+    /** Blocks until a message arrives, and returns at most {@code bytesMax} bytes of it. */
     public static byte[] receive(int descriptor, int bytesMax) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             MemorySegment message = call.memory(bytesMax);
@@ -274,7 +274,8 @@ public final class LinuxSockets {
     public static void sendDatagram(String name, String text) throws IOException {
         byte[] path = name.getBytes(StandardCharsets.UTF_8);
         if (path.length == 0 || path.length > PATH_BYTES_MAX) {
-            throw new IOException("\"" + name + "\" is no name of a unix socket");
+            throw new IOException(
+                    "invalid unix socket name \"" + name + "\": expected 1 to " + PATH_BYTES_MAX + " bytes");
         }
         if (path[0] == '@') {
             path[0] = 0;

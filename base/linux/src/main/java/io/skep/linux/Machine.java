@@ -7,11 +7,11 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What this machine is: its name, its architecture and its memory. */
+/** Reports the host's name, architecture and memory, and this process's descriptor and thread counts. */
 public final class Machine {
     private Machine() {}
 
-    /** The name of this machine: on Linux as the kernel tells it, for the namespace this process is in. */
+    /** Returns the host name; on Linux, that of this process's UTS namespace. */
     public static String hostname() {
         try {
             return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
@@ -32,12 +32,12 @@ public final class Machine {
         return System.getProperty("skep.architecture", System.getProperty("os.arch", ""));
     }
 
-    /** How many files this process has open; 0 where the system does not tell. */
+    /** Returns the number of open descriptors of this process, or 0 if unknown. */
     public static long ownDescriptors() {
         return entries(Path.of("/proc/self/fd"));
     }
 
-    /** How many threads of the system this process has; 0 where the system does not tell. */
+    /** Returns the number of operating system threads of this process, or 0 if unknown. */
     public static long ownThreads() {
         return entries(Path.of("/proc/self/task"));
     }

@@ -13,14 +13,13 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Calls of functions of the C library, with the memory that their arguments point to, which is freed when this is
- * closed. For one thread.
+ * Calls C library functions and owns the memory that their arguments point to, which {@link #close} frees. Not
+ * thread-safe.
  *
- * <p>Every function is called in the same way, with six integers of 64 bits. For each list of parameter types Java
- * makes the code of the call anew in every process, which takes as much CPU as it takes to load two hundred classes; so
- * there is one list for all. That works because Linux passes integers and pointers alike on machines of 64 bits, in
- * registers, of which a function reads those it has parameters for. Functions with floating point numbers or structures
- * as arguments, and results beyond 32 bits, are not for this class.
+ * <p>Every function is called with the same signature: six 64-bit integers. The JVM generates a stub for each signature
+ * in every process, at the CPU cost of loading two hundred classes, so one signature serves all calls. This works
+ * because 64-bit Linux passes integers and pointers alike in registers, and a function reads only those it has
+ * parameters for. Floating-point and struct arguments, and results wider than 32 bits, are not supported.
  */
 @SuppressWarnings("restricted") // java.lang.foreign is what there is for system calls; the launcher allows it
 final class NativeCall implements AutoCloseable {
@@ -80,7 +79,7 @@ final class NativeCall implements AutoCloseable {
     /** Calls a function; a negative result means, with nearly all of them, that {@link #error} says what went wrong. */
     int call(MemorySegment function, long... arguments) {
         if (arguments.length > ARGUMENTS_MAX) {
-            throw new IllegalArgumentException(arguments.length + " arguments");
+            throw new IllegalArgumentException("too many arguments: " + arguments.length);
         }
         try {
             return (int) (long) CALL.invokeExact(

@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SHA-256 by the machine's libcrypto, for large amounts. Java uses the processor's instructions for it only with the
- * optimising compiler, which the daemon goes without; it is then about ten times slower.
+ * SHA-256 from the host's libcrypto, for large inputs. The JVM uses the CPU's SHA instructions only with the C2
+ * compiler, which the daemon disables; without them the JDK is about ten times slower.
  */
 public final class NativeSha256 extends MessageDigest {
     /** More than SHA256_CTX has, which holds no pointers and so may be copied. */

@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Map;
 
-/** A file that is being made. Its name is looked up once, which is most of what a small file costs. */
+/**
+ * Creates and writes a new file. Its path is resolved only once, because that lookup is most of the cost of a small
+ * file.
+ */
 public final class NewFile implements AutoCloseable {
     /** So much is copied before it is looked whether that is still wanted. */
     private static final int PIECE_BYTES = 8 << 20;
@@ -16,7 +19,7 @@ public final class NewFile implements AutoCloseable {
 
     private final int descriptor;
 
-    /** Makes a file where there is nothing, not even a link; fails with EEXIST otherwise. */
+    /** Creates the file; fails with EEXIST if the path exists, even as a symlink. */
     public NewFile(Path path) throws LinuxException {
         descriptor = LinuxFiles.create(path);
     }
@@ -37,11 +40,11 @@ public final class NewFile implements AutoCloseable {
             long left = bytes;
             while (left > 0) {
                 if (Thread.currentThread().isInterrupted()) {
-                    throw new InterruptedIOException("the copy was given up");
+                    throw new InterruptedIOException("file copy was interrupted");
                 }
                 int copied = call.check(call.call(SENDFILE, descriptor, from, 0, Math.min(left, PIECE_BYTES)), "copy");
                 if (copied == 0) {
-                    throw new IOException("a file became shorter while it was copied");
+                    throw new IOException("source file was truncated during the copy");
                 }
                 left -= copied;
             }

@@ -5,13 +5,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Where this machine has its programs: the folders of the {@code PATH}, and those of the administrator. */
+/** Finds executables in the {@code PATH} and in the sbin directories. */
 public final class SearchPath {
     private static final String OF_ADMINISTRATORS = "/usr/sbin:/usr/local/sbin:/sbin";
 
     private SearchPath() {}
 
-    /** Returns where a program is: a path is taken as it is, a name is looked for. */
+    /** Returns the path of an executable. A name without a slash is searched for. */
     public static Optional<String> find(String program) {
         if (program.indexOf('/') >= 0) {
             return Files.isExecutable(Path.of(program)) ? Optional.of(program) : Optional.empty();

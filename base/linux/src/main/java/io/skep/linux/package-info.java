@@ -1,3 +1,4 @@
+/** Linux system calls that the JDK lacks, and basic facts about the host. */
 @NullMarked
 package io.skep.linux;
 

@@ -6,7 +6,7 @@ import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.overlay.OverlayNetwork;
 import java.io.IOException;
 
-/** Networks whose containers share a link of this host. */
+/** The macvlan and ipvlan network driver: containers share a parent interface of the host. */
 final class BranchDriver implements NetworkDriver {
     private final Networks networks;
 

@@ -5,7 +5,7 @@ import io.skep.network.kernel.Bridges;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;
 
-/** Networks of this host alone: each is a bridge. */
+/** The bridge network driver: each network is a Linux bridge on this host. */
 final class BridgeDriver implements NetworkDriver {
     private final Networks networks;
 

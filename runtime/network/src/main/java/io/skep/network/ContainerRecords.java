@@ -4,9 +4,9 @@ import io.skep.engine.record.ContainerRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The port to what is kept of containers. */
+/** Read access to the stored records and directories of containers. */
 public interface ContainerRecords {
-    /** Returns the folder of one container. */
+    /** Returns the directory of a container. */
     Path of(String id);
 
     /** Reads the record of one container. */

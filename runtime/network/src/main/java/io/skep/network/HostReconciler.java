@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -170,7 +171,8 @@ final class HostReconciler implements AutoCloseable {
             }
         } catch (IOException | RuntimeException e) {
             LOG.debug("host network: reconciliation failed", e);
-            repairs = List.of(new Repair(WHOLE_PASS, List.of(), e.toString()));
+            repairs = List.of(
+                    new Repair(WHOLE_PASS, List.of(), Objects.requireNonNullElse(e.getMessage(), "internal error")));
         }
         log(repairs.stream().filter(each -> each.failure() == null).toList());
         noteFailures(repairs, waiting);

@@ -11,12 +11,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a container at the default bridge is told of another one there that it is linked to: a line of its hosts, and
- * variables.
+ * A legacy link ({@code --link}) between two containers on the default bridge. It gives the linking container an
+ * /etc/hosts entry and environment variables.
  *
- * @param name what the other one is to the container, such as /web/db
- * @param to the other one
- * @param address of the other one
+ * @param name path of the link, such as /web/db
+ * @param to the linked container
+ * @param address IP address of the linked container
  */
 public record Link(String name, ContainerRecord to, String address) {
     private static final Set<String> VARIABLES_LEFT_OUT = Set.of("HOME", "PATH");
@@ -29,18 +29,18 @@ public record Link(String name, ContainerRecord to, String address) {
     }
 
     /**
-     * Returns a link in the form that it is kept in, such as /mysql:/web/db.
+     * Returns the stored form of a link, such as /mysql:/web/db.
      *
-     * @param asked a name, maybe with a colon and an alias
-     * @param to name of the container that is linked to
-     * @param container name of the one that is told
+     * @param asked a name, optionally followed by a colon and an alias
+     * @param to name of the linked container
+     * @param container name of the linking container
      */
     public static String kept(String asked, String to, String container) {
         String alias = asked.substring(Math.max(asked.lastIndexOf(':'), asked.lastIndexOf('/')) + 1);
         return "/" + to + ":/" + container + "/" + alias;
     }
 
-    /** Returns the name of the container that a link leads to. */
+    /** Returns the name of the linked container. */
     public static String target(String link) {
         int colon = link.indexOf(':');
         String name = colon < 0 ? link : link.substring(0, colon);

@@ -17,9 +17,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One network of this host, with the addresses in use and the containers that are in it now.
+ * A network on this host, with its allocated addresses and attached containers.
  *
- * <p>Threads: any. A network that is closed takes no more containers.
+ * <p>Thread-safe. A closed network accepts no more containers.
  */
 public final class LocalNetwork {
     public static final String BRIDGE = "bridge";
@@ -61,10 +61,10 @@ public final class LocalNetwork {
     private boolean made;
 
     /**
-     * One subnet of the network.
+     * A subnet of the network.
      *
      * @param gateway address of the bridge
-     * @param way what containers send by: the bridge, or an auxiliary address that is called so
+     * @param way default gateway of containers: the bridge, or the auxiliary address that overrides it
      */
     private record Part(AddressPool pool, Optional<InetAddress> gateway, Optional<InetAddress> way) {}
 
@@ -126,7 +126,7 @@ public final class LocalNetwork {
         return driver.equals(Branches.MACVLAN) || driver.equals(Branches.IPVLAN);
     }
 
-    /** Whether nodes tell each other the names of its containers, which reach each other over nodes. */
+    /** Whether the DNS names of its containers are gossiped across nodes. */
     boolean isNamedInSwarm() {
         return isOverlay() || (isBranched() && record.getScope().equals(Networks.SCOPE_SWARM));
     }
@@ -172,7 +172,7 @@ public final class LocalNetwork {
         return !isDefault() && !isOutside();
     }
 
-    /** Whether it is the bridge that is there without anybody having made it. */
+    /** Whether it is the default bridge network. */
     boolean isDefault() {
         return record.getName().equals(BRIDGE);
     }
@@ -269,7 +269,7 @@ public final class LocalNetwork {
 
     // ---- containers
 
-    /** Keeps the network from being removed while a container gets its place. */
+    /** Registers a container, which prevents the removal of the network. */
     synchronized void join(String containerId, NetworkMember member) {
         if (closed) {
             throw EngineException.notFound("network " + name() + " not found");
@@ -285,17 +285,17 @@ public final class LocalNetwork {
         return Map.copyOf(members);
     }
 
-    /** Lets no more containers in; false when there are some. */
+    /** Closes the network to new containers; returns false if it still has some. */
     synchronized boolean close() {
         closed = members.isEmpty();
         return closed;
     }
 
     /**
-     * Takes an address of one family.
+     * Allocates an address of one family.
      *
-     * @param wanted the one a user asked for, or empty
-     * @return nothing when the network has no subnet of the family, or others give out its addresses
+     * @param wanted the requested address, or empty
+     * @return empty if the network has no subnet of that family, or the managers allocate its addresses
      */
     Optional<Subnet> take(boolean six, String wanted) {
         if (isOverlay() && wanted.isEmpty()) {

@@ -55,15 +55,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The places of containers in the networks of this host: for each container that runs a network namespace, links into
- * bridges, addresses, published ports, and a name server if it is in a network that a user made.
+ * Manages the network sandboxes of running containers: the network namespace, veth pairs, addresses, published ports
+ * and, on user-defined networks, the embedded DNS server.
  *
- * <p>What was made for a container is written to a file of its own that ends with the machine, after it is made. An
- * engine that starts takes over the places of containers that are supposed to run; everything else with the engine's
- * mark it takes away. So a killed engine leaves nothing behind, and a container that runs never loses its place.
+ * <p>Each sandbox is saved after it is created, in a file that does not survive a reboot. On startup the engine
+ * restores the sandboxes of containers that should be running and removes everything else that carries its mark. A
+ * killed engine therefore leaks nothing, and a running container never loses its networking.
  *
- * <p>Threads: any. The calls about one container come one after the other (its lock); those about different ones run at
- * the same time.
+ * <p>Thread-safe. The container's lock serializes the calls for one container; calls for different containers run
+ * concurrently.
  */
 public final class LocalNetworking implements Networking, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalNetworking.class);
@@ -77,7 +77,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private static final int ENDPOINT_ID_BYTES = 32;
     private static final int PORT_MAX = 65535;
 
-    /** The place of a container that runs. */
+    /** The sandbox of a running container, with its open sockets. */
     private final class Live implements NetworkCheck.Place {
         /** Held while endpoints are removed, so that the reconciler does not restore them. */
         final ReentrantLock removal = new ReentrantLock();
@@ -149,7 +149,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private volatile @Nullable HostReconciler reconciler;
 
     /**
-     * @param folder where namespaces are kept; it ends with the machine
+     * @param folder runtime directory for namespaces, cleared at reboot
      * @param executor virtual threads
      */
     public LocalNetworking(Networks networks, Path folder, NetworkFiles files, ExecutorService executor)
@@ -219,9 +219,8 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
         if (mode.equals(LocalNetwork.BRIDGE) && !networks.requireNetwork(mode).communicates()) {
             throw EngineException.invalid(
-                    "links are not supported at a default bridge whose containers do not reach each other (icc is"
-                            + " false): put the containers in a network of their own, where they know each other by"
-                            + " name");
+                    "links are not supported on the default bridge when icc is false; use a user-defined network, where"
+                            + " containers resolve each other by name");
         }
     }
 
@@ -254,7 +253,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         if (network.record().getConfigOnly()) {
             throw new EngineException(
                     EngineException.Kind.FORBIDDEN,
-                    "network \"" + network.name() + "\" is a configuration only, no container can be in it");
+                    "cannot connect a container to config-only network \"" + network.name() + "\"");
         }
     }
 
@@ -343,7 +342,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
     }
 
-    /** Holds the ports of the host that a container asks for. */
+    /** Reserves the host ports that a container publishes. */
     private void publish(Live live, ContainerRecord container, SandboxEndpoint through) throws IOException {
         HostConfig host = container.getHostConfig();
         Map<String, List<PortBinding>> wanted = new LinkedHashMap<>();
@@ -419,8 +418,8 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                             ? through.getSettings().getIpAddress()
                             : through.getSettings().getGlobalIpv6Address())
                     .isEmpty()) {
-                throw EngineException.invalid("port " + port + "/" + protocol + " cannot be published at "
-                        + Subnet.text(address) + ": the container has no IPv" + (four ? 4 : 6) + " address in "
+                throw EngineException.invalid("failed to publish port " + port + "/" + protocol + " on "
+                        + Subnet.text(address) + ": the container has no IPv" + (four ? 4 : 6) + " address on network "
                         + through.getNetworkName());
             }
         }
@@ -552,9 +551,9 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     // ---- links at the default bridge
 
     /**
-     * Returns what a container is told of those it is linked to.
+     * Resolves a container's legacy links.
      *
-     * @param all whether it is refused that one of them does not run, rather than left out
+     * @param all whether a stopped target is an error, rather than skipped
      */
     private List<Link> links(Live live, boolean all) throws IOException {
         List<Link> links = new ArrayList<>();
@@ -579,7 +578,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         return links;
     }
 
-    /** Tells those that are linked to a container where it is now. */
+    /** Updates the hosts files of the containers that link to this one. */
     private void tellLinked(String name) throws IOException {
         for (Live each : byContainer.values()) {
             if (each.sandbox.getLinksList().stream()
@@ -608,11 +607,11 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             save(live);
         } catch (IOException e) {
             throw EngineException.internal(
-                    "container " + container.getName() + " still knows the name: " + e.getMessage(), e);
+                    "failed to remove the link from container " + container.getName() + ": " + e.getMessage(), e);
         }
     }
 
-    /** Gives a container the place of another one, which must run. */
+    /** Shares the network namespace of another container, which must be running. */
     private Attached share(ContainerRecord container, String reference) {
         List<Live> found = byContainer.values().stream()
                 .filter(each -> each.sandbox.getContainerId().equals(reference)
@@ -654,8 +653,8 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /**
-     * Puts a container in a network that a user named. Managers have given tasks their addresses in networks of the
-     * swarm; for others they are asked now.
+     * Attaches a container to a named network. Tasks already have their addresses on swarm networks; for other
+     * containers they are requested from the managers now.
      */
     private SandboxEndpoint enter(Live live, ContainerRecord container, String name, EndpointSettings asked)
             throws IOException {
@@ -682,9 +681,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
     }
 
-    /**
-     * Lets the other nodes know a container that is no task by its names; those of tasks are their service's matter.
-     */
+    /** Gossips the names of a standalone container. Tasks are announced with their service. */
     private void announce(String name, SandboxEndpoint endpoint) throws IOException {
         Set<String> names = new LinkedHashSet<>(endpoint.getSettings().getDnsNamesList());
         names.remove(name);
@@ -696,8 +693,8 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /**
-     * Finds the network that is meant. Managers tell tasks its id: when a stack is removed and deployed again at once,
-     * there are two of one name while the containers of the first one end.
+     * Finds a network. Tasks use its id: if a stack is removed and immediately redeployed, two networks share a name
+     * until the old containers have stopped.
      */
     private Optional<LocalNetwork> find(ContainerRecord container, String name, EndpointSettings asked) {
         boolean hasId = isTask(container) && !asked.getNetworkId().isEmpty();
@@ -709,9 +706,9 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /**
-     * Puts a container in one network. When it fails, nothing is left of it but what {@link #detach} takes back.
+     * Attaches a container to one network. After a failure, {@link #detach} removes whatever is left.
      *
-     * @param ipam the addresses it shall have
+     * @param ipam the requested addresses
      */
     private SandboxEndpoint join(
             Live live, ContainerRecord container, LocalNetwork network, EndpointSettings asked, EndpointIpamConfig ipam)
@@ -763,7 +760,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             endpoint.setSettings(settings);
             if (addresses.isEmpty() && network.isOverlay()) {
                 throw EngineException.invalid(
-                        "the managers of the swarm gave the container no address in network " + network.name());
+                        "the swarm managers allocated no address for the container on network " + network.name());
             }
             driver(network).join(network, endpoint.build(), container.getId(), requireNamespace(live));
             live.sandbox = live.sandbox.toBuilder().addEndpoints(endpoint).build();
@@ -783,7 +780,10 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         return network.isOverlay() ? overlay : network.isBranched() ? branch : bridge;
     }
 
-    /** Gives a container a way to the outside if it needs one and its networks have none, or takes it away again. */
+    /**
+     * Attaches a container to the gateway bridge if it needs external connectivity that its networks lack, and detaches
+     * it otherwise.
+     */
     private void followOutside(Live live, ContainerRecord container) throws IOException {
         boolean wanted = false;
         SandboxEndpoint there = null;
@@ -810,7 +810,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
     }
 
-    /** Takes a running container out of one network. */
+    /** Detaches a running container from one network. */
     private void remove(Live live, SandboxEndpoint endpoint) throws IOException {
         live.removal.lock();
         try {
@@ -829,7 +829,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private static NetworkNamespace requireNamespace(Live live) {
         NetworkNamespace namespace = live.namespace;
         if (namespace == null) {
-            throw EngineException.invalid("the container has the network of the host");
+            throw EngineException.invalid("the container uses the host network");
         }
         return namespace;
     }
@@ -844,7 +844,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         return number;
     }
 
-    /** Returns an address that is made from the container's IPv4 address, so that it is the same after a restart. */
+    /** Returns a MAC address derived from the container's IPv4 address, so that it is stable across restarts. */
     private String hardwareOf(List<Subnet> addresses) {
         byte[] bytes = new byte[4];
         Optional<Subnet> four = addresses.stream().filter(Subnet::isIpv4).findFirst();
@@ -893,7 +893,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         return settings;
     }
 
-    /** Returns the places in networks that somebody chose, rather than what leads to the outside. */
+    /** Returns the endpoints without that on the gateway bridge. */
     private static List<SandboxEndpoint> chosen(Sandbox sandbox) {
         return sandbox.getEndpointsList().stream()
                 .filter(each -> !each.getNetworkName().equals(LocalNetwork.OUTSIDE))
@@ -922,7 +922,9 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                         .thenComparing(SandboxEndpoint::getNetworkName));
     }
 
-    /** Returns the endpoint that published ports lead to: in the others a container is reached by its own address. */
+    /**
+     * Returns the endpoint that published ports are forwarded to. On other networks a container is reached directly.
+     */
     private static Optional<SandboxEndpoint> publishedEndpoint(List<SandboxEndpoint> endpoints) {
         return gatewayEndpoint(
                 endpoints.stream().filter(each -> !each.getHostLink().isEmpty()).toList());
@@ -965,16 +967,13 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 byContainer.remove(container.getId(), live);
             } catch (IOException e) {
                 throw EngineException.internal(
-                        "the networks of container " + container.getName() + " cannot be taken back: " + e.getMessage(),
+                        "failed to release the networks of container " + container.getName() + ": " + e.getMessage(),
                         e);
             }
         }
     }
 
-    /**
-     * May be called again when it has failed: what is taken back is not taken back twice, as others may have it by
-     * then.
-     */
+    /** Can be retried after a failure. Nothing is released twice, because it may have been reallocated. */
     private void release(Live live) throws IOException {
         live.removal.lock();
         try {
@@ -1024,7 +1023,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     // ---- names
 
-    /** Starts the container's name server, if it is in a network that a user made. */
+    /** Starts the embedded DNS server, if the container is on a user-defined network. */
     private void startServer(Live live, ContainerRecord container) throws IOException {
         NetworkFiles.Resolver resolver = files.resolver(container.getHostConfig());
         live.sandbox = live.sandbox.toBuilder()
@@ -1051,7 +1050,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 executor);
     }
 
-    /** What one container knows of the others in its networks. */
+    /** Resolves DNS names for one container, within the networks that it is attached to. */
     private final class KnownNames implements DnsServer.Names {
         private final Live asking;
 
@@ -1181,7 +1180,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             }
             save(live);
         } catch (IOException e) {
-            LOG.warn("The new name of container {} is not kept: {}", container.getName(), e.getMessage());
+            LOG.warn("network: failed to apply the new name of container {}: {}", container.getName(), e.getMessage());
         }
     }
 
@@ -1273,7 +1272,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             return Map.entry(name, made.getSettings());
         } catch (IOException e) {
             throw EngineException.internal(
-                    "container " + container.getName() + " cannot be connected to network " + name + ": "
+                    "failed to connect container " + container.getName() + " to network " + name + ": "
                             + e.getMessage(),
                     e);
         }
@@ -1313,7 +1312,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 save(live);
             } catch (IOException e) {
                 throw EngineException.internal(
-                        "container " + container.getName() + " cannot be disconnected from network " + network.name()
+                        "failed to disconnect container " + container.getName() + " from network " + network.name()
                                 + ": " + e.getMessage(),
                         e);
             }
@@ -1321,7 +1320,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         return network.name();
     }
 
-    /** Lets routes and published ports follow the networks that a container is in now. */
+    /** Updates routes and published ports for the container's current networks. */
     private void follow(Live live, ContainerRecord container) throws IOException {
         followOutside(live, container);
         setGateways(live);
@@ -1332,7 +1331,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         leadPorts(live);
     }
 
-    /** Lets the ports that are held lead to the container. */
+    /** Forwards the reserved ports to the container. */
     private void leadPorts(Live live) throws IOException {
         networks.publish(live.sandbox.getContainerId(), rules(live.sandbox));
         for (PortReservations.Held each : live.held) {
@@ -1418,7 +1417,10 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             try {
                 startServer(live);
             } catch (IOException e) {
-                LOG.error("Container {} has no name server: {}", live.sandbox.getContainerName(), e.getMessage());
+                LOG.error(
+                        "dns: failed to start the embedded server of container {}: {}",
+                        live.sandbox.getContainerName(),
+                        e.getMessage());
             }
         }
     }
@@ -1430,14 +1432,14 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 try {
                     sandboxes.add(Sandbox.parseFrom(Files.readAllBytes(file)));
                 } catch (InvalidProtocolBufferException e) {
-                    LOG.error("What is written of the networks of a container, {}, cannot be read", file);
+                    LOG.error("network: ignoring corrupt sandbox file {}", file);
                 }
             }
         }
         return sandboxes;
     }
 
-    /** Makes the engine know again what a container has. */
+    /** Restores the addresses, endpoints and port reservations of a saved sandbox. */
     private void takeOver(Live live) {
         String id = live.sandbox.getContainerId();
         for (SandboxEndpoint endpoint : live.sandbox.getEndpointsList()) {
@@ -1455,7 +1457,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 }
             } catch (EngineException | IOException e) {
                 LOG.error(
-                        "Container {} has a place in network {} that cannot be taken over: {}",
+                        "network: failed to restore the endpoint of container {} on network {}: {}",
                         live.sandbox.getContainerName(),
                         endpoint.getNetworkName(),
                         e.getMessage());
@@ -1474,7 +1476,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 }
             } catch (IOException e) {
                 LOG.warn(
-                        "Port {} of container {} is published, but another program has it too: {}",
+                        "network: failed to reserve published port {} of container {}: {}",
                         port.getHostPort(),
                         live.sandbox.getContainerName(),
                         e.getMessage());
@@ -1484,10 +1486,9 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /**
-     * Returns what is other on this host than the engine says of its containers and networks, and than managers say of
-     * those of the swarm.
+     * Compares this host with the engine's containers and networks, and with the managers' allocations.
      *
-     * @param given what managers know, or nothing at a node that is none
+     * @param given the managers' allocations; empty on a worker
      */
     public List<Differences.Difference> differences(List<GivenAddress> given) throws IOException {
         Differences differences = new Differences(containerNames());
@@ -1498,13 +1499,15 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             Throwable cause = e instanceof UncheckedIOException ? e.getCause() : e;
             if (cause instanceof LinuxException gone && gone.number() == LinuxException.ENOENT) {
                 return List.of(new Differences.Difference(
-                        "this host", "a container ended while it was looked at: " + gone.getMessage(), "look again"));
+                        "this host",
+                        "a container stopped during the check: " + gone.getMessage(),
+                        "run the check again"));
             }
             throw e;
         }
     }
 
-    /** Lets go of sockets; the places of containers that run stay, and without any the host is left as it was. */
+    /** Closes the sockets. Running containers keep their sandboxes; if there are none, the host is cleaned up. */
     @Override
     public void close() throws IOException {
         letGo();

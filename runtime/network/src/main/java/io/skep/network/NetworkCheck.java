@@ -29,17 +29,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares what the kernel has for containers with what the engine says of them: each part is told by the code that
- * makes it, and read back from the kernel. What changes meanwhile may be told as a difference; whoever asks looks
- * again. {@link HostReconciler} runs the same comparison with repairs.
+ * Compares the kernel's network state with the engine's desired state. Each component supplies the state that it
+ * creates and reads it back from the kernel. A concurrent change may appear as a difference, so callers check again.
+ * {@link HostReconciler} runs the same comparison with repairs.
  *
- * <p>Threads: one.
+ * <p>Not thread-safe.
  */
 final class NetworkCheck {
     /** A container's name server is asked for no more names than these. */
     private static final int NAMES_MAX = 100;
 
-    /** A container that has a place in networks. */
+    /** The sandbox of a running container, as the check needs it. */
     interface Place {
         Sandbox sandbox();
 
@@ -47,7 +47,7 @@ final class NetworkCheck {
         @Nullable
         NetworkNamespace namespace();
 
-        /** Returns what its name server knows, or null if it has none. */
+        /** Returns the resolver of its embedded DNS server, or null if it has none. */
         DnsServer.@Nullable Names names();
 
         /** Runs a step while its endpoints cannot change; returns false, without waiting, if they are changing. */
@@ -63,8 +63,8 @@ final class NetworkCheck {
     private final Differences differences;
 
     /**
-     * @param folder of the namespaces of containers
-     * @param places those of all containers that run
+     * @param folder directory of the container namespaces
+     * @param places sandboxes of all running containers
      */
     NetworkCheck(Networks networks, Path folder, Collection<? extends Place> places, Differences differences) {
         this.networks = networks;
@@ -123,7 +123,7 @@ final class NetworkCheck {
         if (file == null || !NetworkNamespace.isAt(file)) {
             differences.add(
                     differences.container(id),
-                    "its network namespace is gone (" + file + ")",
+                    "network namespace is missing (" + file + ")",
                     Differences.RESTART_CONTAINER);
             return;
         }
@@ -149,7 +149,7 @@ final class NetworkCheck {
             if (!container.routes(all, gateway)) {
                 differences.add(
                         differences.container(id),
-                        "the route to everything else, by " + Subnet.text(gateway) + ", is missing",
+                        "default route via " + Subnet.text(gateway) + " is missing",
                         Differences.RESTART_CONTAINER);
             }
         }
@@ -161,7 +161,7 @@ final class NetworkCheck {
 
     // ---- names
 
-    /** Asks the container's name server as the container would. */
+    /** Queries the embedded DNS server from inside the container. */
     private void compareNames(String who, NetworkNamespace namespace, Sandbox sandbox, DnsServer.Names names)
             throws IOException {
         Map<String, Set<InetAddress>> wanted = new HashMap<>();
@@ -181,13 +181,13 @@ final class NetworkCheck {
                 if (!answer.equals(each.getValue())) {
                     differences.add(
                             who,
-                            "the name " + each.getKey() + " leads to " + text(answer) + " rather than to "
+                            "name " + each.getKey() + " resolves to " + text(answer) + " instead of "
                                     + text(each.getValue()),
                             Differences.RESTART_ENGINE);
                 }
             }
         } catch (SocketTimeoutException e) {
-            differences.add(who, "its name server, 127.0.0.11, does not answer", Differences.RESTART_ENGINE);
+            differences.add(who, "embedded DNS server 127.0.0.11 does not respond", Differences.RESTART_ENGINE);
         }
     }
 
@@ -209,7 +209,7 @@ final class NetworkCheck {
 
     private static String text(Set<InetAddress> addresses) {
         return addresses.isEmpty()
-                ? "nobody"
+                ? "no address"
                 : addresses.stream().map(Subnet::text).sorted().collect(Collectors.joining(", "));
     }
 
@@ -220,8 +220,8 @@ final class NetworkCheck {
             if (networks.bridges().made(link) && !wanted.contains(link.name())) {
                 differences.add(
                         "this host",
-                        "the link " + link.name() + " is left over: no container and no network has it",
-                        "take it away: ip link delete " + link.name());
+                        "interface " + link.name() + " is stale: no container or network uses it",
+                        "delete it: ip link delete " + link.name());
             }
         }
     }
@@ -237,7 +237,7 @@ final class NetworkCheck {
                 if (!known.contains(each) && NetworkNamespace.isAt(each)) {
                     differences.add(
                             "this host",
-                            "the network namespace of a container that does not run is left over (" + each + ")",
+                            "stale network namespace of a stopped container (" + each + ")",
                             Differences.RESTART_ENGINE);
                 }
             }

@@ -9,20 +9,20 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The port to networks of one kind. */
+/** Attaches containers to networks of one driver type. */
 interface NetworkDriver {
     /** Connects a container with a network. When it fails nothing is left. */
     void join(LocalNetwork network, SandboxEndpoint endpoint, String container, NetworkNamespace namespace)
             throws IOException;
 
-    /** Takes a container out of a network; it is no error when it is not in it. */
+    /** Detaches a container from a network, if it is attached. */
     void leave(SandboxEndpoint endpoint) throws IOException;
 
-    /** Takes over the place of a container that runs, after a start of the engine. */
+    /** Restores the endpoint of a running container after an engine restart. */
     void recover(LocalNetwork network, SandboxEndpoint endpoint, String container, NetworkNamespace namespace)
             throws IOException;
 
-    /** Returns a container's place as other nodes are told of it. */
+    /** Returns an endpoint in the form that is gossiped to other nodes. */
     static Endpoint endpoint(SandboxEndpoint endpoint, String container) {
         return new Endpoint(
                 endpoint.getSettings().getEndpointId(),
@@ -33,7 +33,7 @@ interface NetworkDriver {
                 addresses(endpoint.getSettings()));
     }
 
-    /** Returns the addresses of a place, with the prefixes of their subnets. */
+    /** Returns the addresses of an endpoint, with their prefix lengths. */
     static List<Subnet> addresses(EndpointSettings settings) {
         List<Subnet> addresses = new ArrayList<>();
         if (!settings.getIpAddress().isEmpty()) {

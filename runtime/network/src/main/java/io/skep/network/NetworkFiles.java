@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The files that tell a container its names and those of others: hosts, hostname and resolv.conf, in its folder and
- * mounted over its own. They are written in place, so that a container that runs sees a change.
+ * Writes a container's hosts, hostname and resolv.conf files, which are bind-mounted from its directory. They are
+ * written in place, so that a running container sees changes.
  */
 public final class NetworkFiles {
     /** The name server in the container's own namespace. */
@@ -50,7 +50,7 @@ public final class NetworkFiles {
         this.settings = settings;
     }
 
-    /** What a resolv.conf says. */
+    /** The contents of a resolv.conf file. */
     record Resolver(List<String> servers, List<String> search, List<String> options) {
         Resolver {
             servers = List.copyOf(servers);
@@ -116,7 +116,7 @@ public final class NetworkFiles {
                 .stream().map(server -> new DnsServer.Upstream(server, from)).toList();
     }
 
-    /** Returns what a container resolves names with: what it was asked for, the engine's defaults, the host's. */
+    /** Returns a container's DNS configuration: its own settings, else the engine's, else the host's. */
     Resolver resolver(HostConfig host) throws IOException {
         Resolver ofHost = host.getNetworkMode().equals("host") ? hostResolver.local() : hostResolver.uplink();
         List<String> servers = first(host.getDnsList(), settings.dns(), ofHost.servers());

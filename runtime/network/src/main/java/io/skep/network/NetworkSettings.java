@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the engine's networks are like where a network or container does not say.
+ * The engine's network defaults, used where a network or container sets no value.
  *
- * @param pools from which subnets are taken; empty for the usual ones
- * @param forward whether the engine lets the host pass packets on
- * @param hostGateways addresses that {@code host-gateway} stands for, or empty for the gateway of the container
- * @param options of networks that are made without them, by their driver
- * @param dns servers that containers ask, empty for those of the host
+ * @param pools default address pools; empty for the built-in ones
+ * @param forward whether the engine enables IP forwarding
+ * @param hostGateways addresses that {@code host-gateway} resolves to; empty for the container's gateway
+ * @param options default network options, by driver
+ * @param dns DNS servers for containers; empty for those of the host
  */
 public record NetworkSettings(
         List<Pool> pools,
@@ -37,9 +37,9 @@ public record NetworkSettings(
     }
 
     /**
-     * Subnets of one size.
+     * An address pool that is divided into subnets of equal size.
      *
-     * @param length of the prefix of each
+     * @param length prefix length of each subnet
      */
     public record Pool(Subnet base, int length) {
         /** Returns the subnets of a size in a larger one, such as 10.0.0.0/8. */
@@ -49,15 +49,15 @@ public record NetworkSettings(
     }
 
     /**
-     * The network of containers that ask for none.
+     * Settings of the default bridge network.
      *
-     * @param link {@value #NOWHERE} for no such network, the name of a bridge that somebody else made, or empty for one
-     *     of the engine's own
-     * @param ipv6 none without IPv6
-     * @param mtu 0 for the usual one
-     * @param communication whether containers at the bridge reach each other
-     * @param masquerade whether what leaves the bridge has the host's address
-     * @param bindAddress of the host, for ports that are published without one; empty for all
+     * @param link {@value #NOWHERE} to disable the network, the name of a user-managed bridge, or empty for a bridge
+     *     that the engine creates
+     * @param ipv6 empty if IPv6 is disabled
+     * @param mtu 0 for the default
+     * @param communication whether inter-container communication (icc) is enabled
+     * @param masquerade whether IP masquerading is enabled
+     * @param bindAddress default host address for published ports; empty for all addresses
      */
     public record DefaultBridge(
             String link,
@@ -82,11 +82,11 @@ public record NetworkSettings(
     }
 
     /**
-     * Addresses of one family at the default bridge; what is empty is chosen.
+     * The addresses of one IP family on the default bridge. Empty values are chosen automatically.
      *
-     * @param bridge address of the bridge itself with the length of its subnet
-     * @param range part of the subnet that containers get addresses from; the subnet itself if nothing else names it
-     * @param gateway what containers send by, instead of the bridge
+     * @param bridge address of the bridge, in CIDR notation
+     * @param range range that container addresses are allocated from; also the subnet, if nothing else specifies it
+     * @param gateway default gateway of containers, instead of the bridge
      */
     public record Addresses(String bridge, String range, String gateway) {
         public static final Addresses USUAL = new Addresses("", "", "");

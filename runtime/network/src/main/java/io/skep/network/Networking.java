@@ -10,16 +10,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The port through which a container gets its place in networks. */
+/** Attaches containers to networks and detaches them. */
 public interface Networking {
     /**
-     * What a container got.
+     * The result of attaching a container to its networks.
      *
-     * @param namespace path of the network namespace to join; empty for a new one with only a loopback
-     * @param endpoints by the name of the network, filled in
-     * @param ports of the host that are the container's, by its own ports
-     * @param files what is mounted over files of the container, such as its hosts
-     * @param environment variables that tell of containers it is linked to
+     * @param namespace path of the network namespace to join; empty for a new one with only a loopback interface
+     * @param endpoints endpoint settings with the assigned values, by network name
+     * @param ports host port bindings, by container port
+     * @param files bind mounts such as /etc/hosts
+     * @param environment environment variables for legacy links
      */
     record Attached(
             String namespace,
@@ -34,13 +34,13 @@ public interface Networking {
             environment = List.copyOf(environment);
         }
 
-        /** A place without ports and links. */
+        /** An attachment without ports and links. */
         public Attached(String namespace, Map<String, EndpointSettings> endpoints, List<Mounted> files) {
             this(namespace, endpoints, Map.of(), files, List.of());
         }
     }
 
-    /** Refuses what no container can have, when a container is created. */
+    /** Validates the network settings of a container that is being created. */
     void check(ContainerRecord container);
 
     /** Returns the networks that a container will be in, by their names, when it is created. */
@@ -48,36 +48,36 @@ public interface Networking {
         return container.getEndpointsMap();
     }
 
-    /** Makes the container's place in its networks, before it starts. */
+    /** Creates the container's sandbox and endpoints, before it starts. */
     Attached attach(ContainerRecord container);
 
-    /** Takes back all that was made; it is no error when nothing is left. */
+    /** Removes the container's sandbox, if it has one. */
     void detach(ContainerRecord container);
 
     /**
-     * Takes over the places of containers that are supposed to run, and takes back those of all others, after a start
-     * of the engine and before any container is dealt with.
+     * Restores the sandboxes of containers that should be running, and removes all others. Called at engine start,
+     * before any container operation.
      */
     default void recover(Set<String> supposedToRun) throws IOException {
         // Nothing outlives an engine whose networks need nothing made.
     }
 
     /**
-     * Puts a container in one more network, at once if it has a place.
+     * Connects a container to another network, immediately if it is running.
      *
-     * @return the network's name and the container's place in it
+     * @return the network's name and the container's endpoint
      */
     default Map.Entry<String, EndpointSettings> connect(
             ContainerRecord container, String network, EndpointSettings asked) {
         throw EngineException.notFound("network " + network + " not found");
     }
 
-    /** Takes a container out of a network and returns the network's name. */
+    /** Disconnects a container from a network and returns the network's name. */
     default String disconnect(ContainerRecord container, String network) {
         throw EngineException.notFound("network " + network + " not found");
     }
 
-    /** Returns what a user asked for of a place that was made. */
+    /** Returns an endpoint's settings without the values that were assigned to it. */
     default EndpointSettings asked(EndpointSettings place) {
         return place;
     }

@@ -55,14 +55,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All networks of this host: {@code bridge}, {@code host}, {@code none}, and those that users make.
+ * Manages the networks of this host: {@code bridge}, {@code host}, {@code none} and user-defined networks.
  *
- * <p>A network's record is on the disk before anyone hears of it. Its bridge is made with it, and again by each engine
- * that starts; that of the default network when the first container needs it, so that an engine which is not used
- * leaves the host as it is. All names that are visible on the host carry a mark that is made from the folder of the
- * engine, so engines that share a host never take each other's things.
+ * <p>A network's record is persisted before its creation is reported. Its bridge is created with it, and again at each
+ * engine start. The default bridge is created only when the first container needs it, so an unused engine does not
+ * change the host. Everything visible on the host carries a mark derived from the engine's exec root, so engines that
+ * share a host do not touch each other's resources.
  *
- * <p>Threads: any; those that make or remove a network hold {@link #lock}.
+ * <p>Thread-safe. Creating or removing a network holds {@link #lock}.
  */
 public final class Networks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Networks.class);
@@ -110,12 +110,12 @@ public final class Networks implements AutoCloseable {
     private final Map<String, List<Firewall.Published>> published = new ConcurrentHashMap<>();
 
     /**
-     * Reads the records of all networks; nothing on the host is changed before {@link #recover}.
+     * Loads all network records. The host is not changed before {@link #recover}.
      *
-     * @param folder of the records
-     * @param execRoot where files are that end with the machine
+     * @param folder directory of the records
+     * @param execRoot runtime directory, cleared at reboot
      * @param host the network namespace of the host
-     * @param conditions gets failed repairs and the problems of the routing mesh
+     * @param conditions receives failed repairs and the problems of the routing mesh
      */
     public Networks(
             Path folder,
@@ -187,10 +187,7 @@ public final class Networks implements AutoCloseable {
                     NetworkRecord record = NetworkRecord.parseFrom(Files.readAllBytes(file));
                     byId.put(record.getId(), new LocalNetwork(record));
                 } catch (IOException | IllegalArgumentException e) {
-                    LOG.error(
-                            "The record of a network, {}, cannot be read, the network is left out: {}",
-                            file,
-                            e.getMessage());
+                    LOG.error("network: ignoring unreadable network record {}: {}", file, e.getMessage());
                 }
             }
         }
@@ -251,9 +248,7 @@ public final class Networks implements AutoCloseable {
                 .setIpam(NetworkIpam.newBuilder().setDriver("default"));
     }
 
-    /**
-     * Returns the default bridge as it should be now: as it was, unless the configuration or the host says otherwise.
-     */
+    /** Returns the desired default bridge: the previous one, unless the configuration or the host requires a change. */
     private NetworkRecord defaultBridge(Optional<NetworkRecord> before) throws IOException {
         NetworkSettings.DefaultBridge wanted = settings.bridge();
         String link = wanted.isOfOthers() ? wanted.link() : ownLink(before);
@@ -331,18 +326,18 @@ public final class Networks implements AutoCloseable {
         return new Subnet(subnet.at(1), subnet.length());
     }
 
-    /** Returns the address that a bridge of somebody else has in the subnet that is wanted. */
+    /** Returns the address of a user-managed bridge in the configured subnet. */
     private Subnet addressOfOthers(NetworkSettings.Addresses wanted, String link, boolean six) throws IOException {
         if (!bridges.linkNames().contains(link)) {
-            throw new IOException("there is no bridge " + link + ", which the configuration names; make it first");
+            throw new IOException("configured bridge " + link + " not found; create it first");
         }
         return bridges.addresses(link).stream()
                 .filter(each -> each.isIpv4() != six && !each.address().isLinkLocalAddress())
                 .filter(each -> wanted.range().isEmpty() || each.network().contains(Subnet.parse(wanted.range())))
                 .findFirst()
-                .orElseThrow(() -> new IOException("the bridge " + link + " has no IPv" + (six ? 6 : 4) + " address"
-                        + (wanted.range().isEmpty() ? "" : " whose subnet has " + wanted.range() + " in it")
-                        + "; give it one"));
+                .orElseThrow(() -> new IOException("bridge " + link + " has no IPv" + (six ? 6 : 4) + " address"
+                        + (wanted.range().isEmpty() ? "" : " whose subnet contains " + wanted.range())
+                        + "; assign one"));
     }
 
     private static boolean overlapsAny(Subnet subnet, List<Subnet> others) {
@@ -400,9 +395,9 @@ public final class Networks implements AutoCloseable {
     }
 
     /**
-     * Finds a network by its id, its name or the beginning of its id.
+     * Finds a network by id, name or id prefix.
      *
-     * @throws EngineException NOT_FOUND when there is none, INVALID when several ids begin so
+     * @throws EngineException NOT_FOUND if there is none, INVALID if the prefix is ambiguous
      */
     LocalNetwork requireNetwork(String reference) {
         LocalNetwork full = byId.get(reference);
@@ -461,12 +456,12 @@ public final class Networks implements AutoCloseable {
         }
     }
 
-    /** Returns the name of a network; what nobody here knows may be that of one of the swarm. */
+    /** Returns the name of a network. An unknown reference is returned unchanged, as it may name a swarm network. */
     String nameOf(String reference) {
         return find(reference).map(LocalNetwork::name).orElse(reference);
     }
 
-    /** Takes note of who gives this node's own containers places in networks of the swarm. */
+    /** Sets the source of swarm network attachments for standalone containers. */
     public void places(SwarmPlaces next) {
         places = next;
     }
@@ -483,7 +478,7 @@ public final class Networks implements AutoCloseable {
             try {
                 remove(network.id());
             } catch (EngineException e) {
-                LOG.debug("network {} stays: {}", network.name(), e.text());
+                LOG.debug("network: not removing network {}: {}", network.name(), e.text());
             }
         }
     }
@@ -507,17 +502,17 @@ public final class Networks implements AutoCloseable {
                 .toList();
     }
 
-    /** Whether a network is there without anybody having made it. */
+    /** Whether a network is one of the predefined ones. */
     public static boolean isPredefined(NetworkRecord network) {
         return new LocalNetwork(network).isPredefined();
     }
 
-    /** Makes a network and returns its id. */
+    /** Creates a network and returns its id. */
     public String create(CreateNetwork asked) {
         return create(asked, "");
     }
 
-    /** Makes this node's part of a network of the swarm, unless it is there. */
+    /** Creates the local instance of a swarm network, unless it exists. */
     public void provide(String id, CreateNetwork asked) {
         lock.lock();
         try {
@@ -540,7 +535,7 @@ public final class Networks implements AutoCloseable {
                 add(record);
             }
         } catch (IOException e) {
-            throw EngineException.internal("the network " + record.getName() + " cannot be kept: " + e.getMessage(), e);
+            throw EngineException.internal("failed to save network " + record.getName() + ": " + e.getMessage(), e);
         } finally {
             lock.unlock();
         }
@@ -601,19 +596,19 @@ public final class Networks implements AutoCloseable {
     }
 
     /**
-     * Refuses a port of a container that nobody could listen at, as this machine's kernel does not know the protocol.
+     * Rejects a container port whose protocol the kernel does not support.
      *
      * @param protocol such as tcp
      */
     public static void requireProtocol(String protocol, int port) {
         try {
             if (protocol.equals("sctp") && !PortReservations.hasSctp()) {
-                throw EngineException.invalid(
-                        "port " + port + "/sctp cannot be published: the kernel of this machine has"
-                                + " no SCTP; load it with modprobe sctp, or let the container run on another machine");
+                throw EngineException.invalid("failed to publish port " + port
+                        + "/sctp: the kernel has no SCTP support; run modprobe sctp, or"
+                        + " run the container on another host");
             }
         } catch (IOException e) {
-            throw EngineException.internal("it is not known whether this machine has SCTP: " + e.getMessage(), e);
+            throw EngineException.internal("failed to check for SCTP support: " + e.getMessage(), e);
         }
     }
 
@@ -622,7 +617,7 @@ public final class Networks implements AutoCloseable {
         return requireNetwork(id).overlay();
     }
 
-    /** Returns this node's part in the networks of its swarm; made when somebody asks for the first time. */
+    /** Returns the swarm networking of this node, creating it on first use. */
     public ClusterNetworks cluster() {
         lock.lock();
         try {
@@ -638,7 +633,7 @@ public final class Networks implements AutoCloseable {
             }
             return cluster;
         } catch (IOException e) {
-            throw EngineException.internal("this node cannot be in networks of a swarm: " + e.getMessage(), e);
+            throw EngineException.internal("failed to initialize swarm networking: " + e.getMessage(), e);
         } finally {
             lock.unlock();
         }
@@ -676,7 +671,7 @@ public final class Networks implements AutoCloseable {
             tell(network, "create", Map.of());
             return record.getId();
         } catch (IOException e) {
-            throw EngineException.internal("the network cannot be made: " + e.getMessage(), e);
+            throw EngineException.internal("failed to create network: " + e.getMessage(), e);
         } finally {
             lock.unlock();
         }
@@ -693,7 +688,8 @@ public final class Networks implements AutoCloseable {
                     EngineException.Kind.FORBIDDEN, "operation is not permitted on predefined " + name + " network ");
         }
         if (name.startsWith("container:")) {
-            throw EngineException.invalid("invalid network name: \"" + name + "\" names the network of a container");
+            throw EngineException.invalid(
+                    "invalid network name \"" + name + "\": the prefix \"container:\" is reserved");
         }
         if (byName(name).isPresent()) {
             throw EngineException.conflict("network with name " + name + " already exists");
@@ -709,7 +705,7 @@ public final class Networks implements AutoCloseable {
             default ->
                 throw EngineException.notFound(
                         "could not find plugin " + driver
-                                + " in v1 plugin registry: plugin not found: networks of this engine have the driver bridge, macvlan or ipvlan");
+                                + " in v1 plugin registry: plugin not found: the supported network drivers are bridge, macvlan and ipvlan");
         }
         if (asked.getIngress()) {
             throw EngineException.invalid("Ingress network can only be global (swarm) scoped");
@@ -720,7 +716,7 @@ public final class Networks implements AutoCloseable {
         NetworkIpam ipam = asked.getIpam();
         if (!ipam.getDriver().isEmpty() && !ipam.getDriver().equals("default")) {
             throw EngineException.notFound("could not find plugin " + ipam.getDriver()
-                    + " in v1 plugin registry: plugin not found: addresses are given by the driver default");
+                    + " in v1 plugin registry: plugin not found: only the default IPAM driver is supported");
         }
         NetworkRecord.Builder record = plain(name, driver)
                 .setEnableIpv4(!asked.hasEnableIpv4() || asked.getEnableIpv4())
@@ -737,7 +733,8 @@ public final class Networks implements AutoCloseable {
             NetworkRecord source = requireNetwork(from).record();
             if (!source.getConfigOnly()) {
                 throw new EngineException(
-                        EngineException.Kind.FORBIDDEN, "config from network \"" + from + "\" is not a configuration");
+                        EngineException.Kind.FORBIDDEN,
+                        "invalid config-from network \"" + from + "\": expected a config-only network");
             }
             ipam = source.getIpam();
             record.setConfigFrom(asked.getConfigFrom())
@@ -757,7 +754,7 @@ public final class Networks implements AutoCloseable {
         String link = record.getOptionsOrDefault(
                 LocalNetwork.OPTION_NAME, "br-" + record.getId().substring(0, SHORT_ID));
         if (byId.values().stream().anyMatch(each -> each.link().equals(link))) {
-            throw EngineException.conflict("the bridge " + link + " is that of another network");
+            throw EngineException.conflict("bridge " + link + " is already used by another network");
         }
         List<NetworkIpamConfig> configs = ipam(ipam, record.getEnableIpv4(), record.getEnableIpv6());
         NetworkRecord made = record.setLink(link)
@@ -795,16 +792,16 @@ public final class Networks implements AutoCloseable {
             };
             if (!known) {
                 throw EngineException.invalid(
-                        "the option \"" + option + "=" + value + "\" of a " + driver + " network is not supported");
+                        "unsupported " + driver + " network option \"" + option + "=" + value + "\"");
             }
         });
         String parent = record.getOptionsOrDefault(LocalNetwork.OPTION_PARENT, "");
         List<String> links = bridges.linkNames();
         if (!links.contains(parent)
                 && Bridges.parentOfVlan(parent).filter(links::contains).isEmpty()) {
-            throw EngineException.invalid("a " + driver + " network shares a link of this host, and "
-                    + (parent.isEmpty() ? "none is named" : "there is no " + parent)
-                    + ": write -o parent=LINK with one of " + String.join(", ", links));
+            throw EngineException.invalid("a " + driver + " network needs a parent interface, but "
+                    + (parent.isEmpty() ? "none was specified" : parent + " was not found")
+                    + "; use -o parent=INTERFACE with one of " + String.join(", ", links));
         }
         return record.setIpam(NetworkIpam.newBuilder()
                         .setDriver("default")
@@ -816,13 +813,13 @@ public final class Networks implements AutoCloseable {
     private static void checkOptions(Map<String, String> options) {
         options.forEach((option, value) -> {
             if (!OPTIONS.contains(option)) {
-                throw EngineException.invalid("the option \"" + option + "\" of a network is not supported");
+                throw EngineException.invalid("unsupported network option \"" + option + "\"");
             }
             switch (option) {
                 case LocalNetwork.OPTION_COMMUNICATION, LocalNetwork.OPTION_MASQUERADE, LocalNetwork.OPTION_DEFAULT -> {
                     if (!value.equals("true") && !value.equals("false")) {
-                        throw EngineException.invalid(
-                                "the option \"" + option + "\" is true or false, not \"" + value + "\"");
+                        throw EngineException.invalid("invalid value \"" + value + "\" for option \"" + option
+                                + "\": expected true or false");
                     }
                 }
                 case LocalNetwork.OPTION_MTU -> {
@@ -868,8 +865,7 @@ public final class Networks implements AutoCloseable {
         for (NetworkIpamConfig config : asked.getConfigList()) {
             if (config.getSubnet().isEmpty()) {
                 if (!config.getIpRange().isEmpty() || !config.getGateway().isEmpty()) {
-                    throw EngineException.invalid(
-                            "invalid network config: an ip-range or gateway needs the subnet it is of");
+                    throw EngineException.invalid("invalid network config: an ip-range or gateway requires a subnet");
                 }
                 continue;
             }
@@ -955,7 +951,7 @@ public final class Networks implements AutoCloseable {
             }
             tell(network, "destroy", Map.of());
         } catch (IOException e) {
-            throw EngineException.internal("the network cannot be removed: " + e.getMessage(), e);
+            throw EngineException.internal("failed to remove network: " + e.getMessage(), e);
         } finally {
             lock.unlock();
         }
@@ -975,7 +971,7 @@ public final class Networks implements AutoCloseable {
                 remove(each.getId());
                 removed.add(each.getName());
             } catch (EngineException e) {
-                LOG.debug("network {} is not pruned: {}", each.getName(), e.text());
+                LOG.debug("network: not pruning network {}: {}", each.getName(), e.text());
             }
         }
         events.accept(new EngineEvent("network", "prune", "", Map.of("reclaimed", "0"), clock.instant()));
@@ -1007,7 +1003,7 @@ public final class Networks implements AutoCloseable {
         return settings;
     }
 
-    /** Makes the bridge of a network, or the VLAN's link that its containers share, if it is not there. */
+    /** Creates a network's bridge or VLAN parent interface, unless it exists. */
     void make(LocalNetwork network) throws IOException {
         lock.lock();
         try {
@@ -1028,7 +1024,7 @@ public final class Networks implements AutoCloseable {
                     network.mtu(),
                     !network.record().getLinkOfOthers());
             if (settings.forward() && bridges.forward(network.subnets().stream().anyMatch(each -> !each.isIpv4()))) {
-                LOG.info("this host now passes packets on between its networks: containers need it");
+                LOG.info("network: enabled IP forwarding, which containers need");
             }
             network.made(true);
             if (network.isDefault()) {
@@ -1068,7 +1064,7 @@ public final class Networks implements AutoCloseable {
                 meshed ? KernelServiceNetwork.LINKS : List.of());
     }
 
-    /** Publishes ports of a container; an empty list takes them back. */
+    /** Publishes a container's ports; an empty list unpublishes them. */
     void publish(String containerId, List<Firewall.Published> ports) throws IOException {
         List<Firewall.Published> before =
                 ports.isEmpty() ? published.remove(containerId) : published.put(containerId, ports);
@@ -1088,15 +1084,15 @@ public final class Networks implements AutoCloseable {
         } catch (IOException e) {
             throw SearchPath.find("nft").isPresent()
                     ? e
-                    : new IOException("bridge networks need the program nft: install nftables", e);
+                    : new IOException("bridge networks require the nft command; install nftables", e);
         }
     }
 
     /**
-     * Makes the host what the records say, whatever an engine before this one left.
+     * Reconciles the host with the records, regardless of what a previous engine left.
      *
-     * @param keptLinks ends of cables of containers that run
-     * @param ports of those containers, by their ids
+     * @param keptLinks host-side veth interfaces of running containers
+     * @param ports published ports of those containers, by container id
      */
     void recover(Set<String> keptLinks, Map<String, List<Firewall.Published>> ports, Set<String> networksInUse)
             throws IOException {
@@ -1113,7 +1109,7 @@ public final class Networks implements AutoCloseable {
                         make(network);
                         kept.add(network.link());
                     } catch (IOException e) {
-                        LOG.error("The network {} cannot be made: {}", network.name(), e.getMessage());
+                        LOG.error("network: failed to create network {}: {}", network.name(), e.getMessage());
                         unrecovered.add(network);
                     }
                 }
@@ -1169,8 +1165,7 @@ public final class Networks implements AutoCloseable {
                 "bridge " + network.link() + " of " + where,
                 () -> {
                     if (!network.made()) {
-                        differences.add(
-                                where, "the bridge " + network.link() + " was not created", "see the log of skepd");
+                        differences.add(where, "bridge " + network.link() + " was not created", "see the skepd log");
                     }
                 },
                 () -> {
@@ -1185,7 +1180,12 @@ public final class Networks implements AutoCloseable {
         if (network.record().getLinkOfOthers()) {
             differences
                     .inventory(host)
-                    .compareLink(differences, where, network.link(), addresses, "restore the bridge: it is not Skep's");
+                    .compareLink(
+                            differences,
+                            where,
+                            network.link(),
+                            addresses,
+                            "restore the bridge manually: Skep does not manage it");
         } else {
             addresses = network.bridgeAddresses();
             bridges.reconcile(differences, where, network.link(), addresses, network.mtu());
@@ -1202,11 +1202,11 @@ public final class Networks implements AutoCloseable {
         }
     }
 
-    /** Names what is other in the packet filter, and in the networks of the swarm. */
+    /** Reports the differences in the firewall and in the swarm networks. */
     void compare(FilterComparison comparison, List<GivenAddress> given) throws IOException {
         firewall.compare(comparison);
         if (!warning().isEmpty()) {
-            comparison.differences().add("firewall of this host", warning(), "change the firewall as it says");
+            comparison.differences().add("host firewall", warning(), "change the firewall as described");
         }
         ClusterNetworks current = cluster;
         if (current != null) {
@@ -1214,7 +1214,7 @@ public final class Networks implements AutoCloseable {
         }
     }
 
-    /** Returns what of the host cuts containers off and what to do about it, or nothing. */
+    /** Returns a warning with a fix if the host firewall blocks containers, or the empty string. */
     public String warning() {
         return firewall.warning();
     }

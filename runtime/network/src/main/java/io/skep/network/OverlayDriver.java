@@ -4,7 +4,7 @@ import io.skep.engine.record.SandboxEndpoint;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;
 
-/** Networks of the swarm that reach over its nodes. */
+/** The overlay network driver, for swarm networks that span nodes. */
 final class OverlayDriver implements NetworkDriver {
     private final Networks networks;
 

@@ -10,8 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Lets other nodes hear of this one under a name that lasts as long as the machine runs, so that a daemon that starts
- * anew is not missed. A new address needs a new name: nodes reject a known name at another address.
+ * Starts gossip under a node name that lasts until the next reboot, so that other nodes do not treat a restarted daemon
+ * as failed. A new address needs a new name, because nodes reject a known name at another address.
  */
 final class OwnGossip implements ClusterNetworks.GossipOpener {
     private final Path file;

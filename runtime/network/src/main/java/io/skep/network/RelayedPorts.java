@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The published ports of one container for clients that the kernel cannot lead there: those with IPv6 when it has only
- * IPv4 addresses, and the host itself by {@code [::1]}.
+ * The userland proxies for one container's published ports. They serve clients that kernel NAT cannot: IPv6 clients of
+ * an IPv4-only container, and the host's own connections to {@code [::1]}.
  *
- * <p>Threads: guarded by the container's lock.
+ * <p>Guarded by the container's lock.
  */
 final class RelayedPorts implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayedPorts.class);
@@ -33,10 +33,10 @@ final class RelayedPorts implements Closeable {
     private final List<PortReservations.Held> own = new ArrayList<>();
 
     /**
-     * Lets all ports lead to where the container is by now.
+     * Points all relays at the container's current address.
      *
-     * @param held what the container has of the host; sockets of IPv6 are the relays' from now on
-     * @param through the container's way to the outside
+     * @param held the container's port reservations; the relays take ownership of the IPv6 sockets
+     * @param through the container's gateway endpoint
      */
     void follow(
             NetworkNamespace host,
@@ -63,7 +63,7 @@ final class RelayedPorts implements Closeable {
             try {
                 relays.put(key, new PortRelay(host, socket(ports, port.getProtocol(), from, held), to));
             } catch (IOException e) {
-                LOG.debug("Port {} is not served over IPv6: {}", port.getHostPort(), e.getMessage());
+                LOG.debug("network: failed to publish port {} on IPv6: {}", port.getHostPort(), e.getMessage());
             }
         }
     }

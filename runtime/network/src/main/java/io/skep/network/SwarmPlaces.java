@@ -4,8 +4,8 @@ import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.NetworkRecord;
 
 /**
- * The port to the managers of a swarm, for containers that are no tasks and want to be in one of its networks. They
- * alone know all networks and give out addresses.
+ * Requests swarm network attachments for standalone containers from the managers, which alone know all networks and
+ * allocate their addresses.
  */
 public interface SwarmPlaces {
     /** A node that is part of no swarm. */
@@ -32,13 +32,13 @@ public interface SwarmPlaces {
     };
 
     /**
-     * What managers gave.
+     * An attachment that the managers have allocated.
      *
-     * @param settings as they were asked for, with the addresses
+     * @param settings the requested settings, with the allocated addresses
      */
     record Place(NetworkRecord network, EndpointSettings settings) {}
 
-    /** Whether a name that nobody here knows may be that of a network of the swarm. */
+    /** Whether this node is in a swarm, so that an unknown name may be a swarm network. */
     boolean isInSwarm();
 
     /**
@@ -49,12 +49,12 @@ public interface SwarmPlaces {
     boolean hasNetwork(String name);
 
     /**
-     * Gets a place for a container that is about to start; waits for the managers.
+     * Requests an attachment for a container that is about to start; waits for the managers.
      *
-     * @throws io.skep.common.EngineException when there is no such network, or it is not for such containers
+     * @throws io.skep.common.EngineException if the network does not exist or is not attachable
      */
     Place attach(String network, String container, EndpointSettings asked);
 
-    /** Gives a place back, without waiting; returns false when there is none. */
+    /** Releases an attachment without waiting; returns false if there is none. */
     boolean detach(String container, String networkId);
 }

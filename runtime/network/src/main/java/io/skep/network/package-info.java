@@ -1,4 +1,4 @@
-/** The networks of this host as a user sees them. */
+/** The networks of this host as the Docker API presents them, and the sandboxes of containers. */
 @NullMarked
 package io.skep.network;
 

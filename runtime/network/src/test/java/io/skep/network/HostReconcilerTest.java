@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A standalone engine with one container that publishes a port, on a host that others change. */
+/** Tests a standalone engine with one published container port while other programs change the host. */
 @Timeout(120)
 final class HostReconcilerTest implements ContainerRecords {
     private static final int PORT = 8080;
@@ -203,7 +203,7 @@ final class HostReconcilerTest implements ContainerRecords {
                 .returns(NodeCondition.Type.REPAIR_FAILED, NodeCondition::type)
                 .extracting(NodeCondition::message)
                 .asString()
-                .startsWith("failed to restore the bridge shop0 of network shop: there is a link shop0 already");
+                .startsWith("failed to restore the bridge shop0 of network shop: interface shop0 already exists");
         assertThat(sh(host, "ip address show shop0")).contains("state DOWN").doesNotContain("inet");
         assertThat(sh(host, "ip link show master shop0")).isEmpty();
         sh(host, "ip link delete shop0");

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which of the host's DNS servers containers use. */
+/** Tests the choice of host DNS servers for containers. */
 @Timeout(60)
 final class HostResolverTest {
     @TempDir

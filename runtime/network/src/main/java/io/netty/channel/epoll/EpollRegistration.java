@@ -7,16 +7,17 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
 
 /**
- * Keeps a channel registered that may be closed by halves and wants no event for the moment.
+ * Keeps a half-closed channel registered with epoll while it is not interested in any event.
  *
- * <p>Netty 4.2.17 takes a descriptor out of epoll when its channel wants nothing: reading is paused and the other side
- * has ended its sending. It does not put it in again when reading goes on, so the connection breaks with what was not
- * read yet. A channel that wants to hear of errors, which every channel does anyhow, never wants nothing.
+ * <p>Netty 4.2.17 removes a descriptor from epoll when its channel has no interest left: reading is paused and the peer
+ * has shut down its output. It does not add the descriptor again when reading resumes, so the connection breaks and
+ * unread data is lost. Interest in errors, which epoll always reports anyway, keeps the interest set from becoming
+ * empty.
  *
- * <p>Once all is read, epoll tells such a channel of each event only once. Otherwise the event loop would spin from the
- * moment when the other side is wholly gone: epoll goes on to say so, and Netty passes it over.
+ * <p>After the end of input the channel becomes edge-triggered. Otherwise the event loop would spin once the peer has
+ * fully closed, because epoll keeps reporting the hang-up and Netty ignores it.
  *
- * <p>It stands in Netty's package because the calls are open to no other.
+ * <p>This class is in Netty's package because the methods that it needs are package-private.
  */
 public final class EpollRegistration extends ChannelInboundHandlerAdapter {
     private final AbstractEpollChannel polled;

@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The addresses of one network: which are in use, and the next free one, the lowest first.
+ * Allocates the IP addresses of one subnet, lowest first.
  *
- * <p>Threads: any. The addresses in use are bounded by the containers of the host; a search goes over those only.
+ * <p>Thread-safe. The number of containers on the host bounds the allocated addresses, and a search skips only those.
  */
 public final class AddressPool {
     private final Subnet subnet;
@@ -18,8 +18,8 @@ public final class AddressPool {
     private final Set<InetAddress> used = new HashSet<>();
 
     /**
-     * @param range the part of the subnet from which addresses are given out unasked
-     * @param reserved addresses that nobody gets
+     * @param range the part of the subnet for automatic allocation
+     * @param reserved addresses that are never allocated
      */
     public AddressPool(Subnet subnet, Subnet range, Collection<InetAddress> reserved) {
         this.subnet = subnet.network();
@@ -37,7 +37,7 @@ public final class AddressPool {
         return subnet;
     }
 
-    /** Takes the lowest free address, or none when all are in use. */
+    /** Allocates the lowest free address; empty if all are in use. */
     public synchronized Optional<InetAddress> take() {
         for (BigInteger place = BigInteger.ZERO; place.compareTo(range.size()) < 0; place = place.add(BigInteger.ONE)) {
             InetAddress candidate = range.at(place);
@@ -48,7 +48,7 @@ public final class AddressPool {
         return Optional.empty();
     }
 
-    /** Takes an address; false when it is in use or not of this subnet. */
+    /** Allocates a specific address; false if it is in use or outside the subnet. */
     public synchronized boolean take(InetAddress address) {
         return subnet.contains(address) && used.add(address);
     }

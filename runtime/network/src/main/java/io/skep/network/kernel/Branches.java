@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Links of containers that share one of the host's, and so are in the network which that leads to: those of the kinds
- * macvlan, with a hardware address of their own, and ipvlan, with that of the host's link. They end with the namespace
- * of their container. The host itself does not reach them by the shared link.
+ * Creates macvlan and ipvlan interfaces, which put a container directly on the network of a parent interface. A macvlan
+ * interface has its own MAC address; an ipvlan interface shares the parent's. Both disappear with the container's
+ * namespace. The host cannot reach them through the parent interface.
  */
 public final class Branches {
     public static final String MACVLAN = "macvlan";
@@ -23,14 +23,14 @@ public final class Branches {
     private Branches() {}
 
     /**
-     * A link of a container.
+     * A macvlan or ipvlan interface of a container.
      *
-     * @param parent name of the host's link
-     * @param mode how containers at the same link reach each other, in the kernel's numbers
-     * @param flags of ipvlan: whether they reach each other at all, in the kernel's numbers
-     * @param link name in the container
-     * @param hardware empty for that of the host's link
-     * @param mtu 0 for that of the host's link
+     * @param parent name of the parent interface on the host
+     * @param mode macvlan or ipvlan mode, as the kernel's constant
+     * @param flags ipvlan flags (bridge, private or vepa), as the kernel's constant
+     * @param link interface name in the container
+     * @param hardware MAC address; empty for the parent's
+     * @param mtu 0 for the parent's
      */
     public record Branch(
             String parent,
@@ -54,15 +54,15 @@ public final class Branches {
             try (Netlink netlink = Netlink.open()) {
                 int parent = netlink.require(branch.parent()).index();
                 netlink.up(parent);
-                netlink.change(message(branch, parent, descriptor), "make the " + branch.kind() + " link");
+                netlink.change(message(branch, parent, descriptor), "create " + branch.kind() + " interface");
             } catch (LinuxException e) {
                 throw switch (e.number()) {
                     case LinuxException.EOPNOTSUPP ->
-                        new IOException("the kernel of this machine has no links of the kind " + branch.kind(), e);
+                        new IOException("the kernel has no " + branch.kind() + " support", e);
                     case LinuxException.EBUSY ->
                         new IOException(
-                                "the link " + branch.parent() + " cannot be shared as " + branch.kind()
-                                        + ": it is part of a bridge, or shared in another way",
+                                "cannot use " + branch.parent() + " as " + branch.kind()
+                                        + " parent: it is a bridge port, or in use by another driver",
                                 e);
                     default -> e;
                 };
@@ -106,7 +106,7 @@ public final class Branches {
         return message.end(data).end(info);
     }
 
-    /** Takes such a link from a container. */
+    /** Deletes a macvlan or ipvlan interface of a container. */
     public static void delete(NetworkNamespace container, String link) throws IOException {
         container.run(() -> {
             try (Netlink netlink = Netlink.open()) {

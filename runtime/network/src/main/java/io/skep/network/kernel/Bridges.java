@@ -18,10 +18,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The bridges of one engine, in the network namespace of the host, and the cables from them into containers.
+ * Manages one engine's Linux bridges in a network namespace, and the veth pairs that connect containers to them.
  *
- * <p>Every link that is made carries the engine's mark, so that what a killed engine left is known, and nothing of
- * anybody else is ever touched.
+ * <p>Every interface that it creates has the engine's mark as its alias. That identifies the leftovers of a killed
+ * engine, and protects the interfaces of other programs.
  */
 public final class Bridges {
     private static final byte LOCAL_UNICAST = 2;
@@ -35,22 +35,22 @@ public final class Bridges {
     /** MAC addresses by bridge: one that is created again keeps it, as containers have it in their ARP caches. */
     private final Map<String, String> hardwareOfBridges = new ConcurrentHashMap<>();
 
-    /** @param mark what is written on links; no other engine of the host has the same */
+    /** @param mark the alias of created interfaces; unique among the engines of the host */
     public Bridges(NetworkNamespace host, String mark) {
         this.host = host;
         this.mark = mark;
     }
 
     /**
-     * A container's end of a cable.
+     * A veth pair between a bridge and a container.
      *
      * @param bridge name of the bridge
-     * @param hostLink name of the end at the bridge
-     * @param link name of the end in the container
-     * @param hardware address of the end in the container
-     * @param addresses those of the container
-     * @param apart whether it may not reach others at the bridge
-     * @param mtu 0 for the usual one
+     * @param hostLink name of the bridge-side interface
+     * @param link name of the container-side interface
+     * @param hardware MAC address of the container-side interface
+     * @param addresses IP addresses of the container
+     * @param apart whether the bridge port is isolated from other containers
+     * @param mtu 0 for the default
      */
     public record Cable(
             String bridge,
@@ -66,10 +66,10 @@ public final class Bridges {
     }
 
     /**
-     * Makes a bridge that is up and has exactly these addresses, whatever is there of it.
+     * Ensures that a bridge exists, is up and has exactly these addresses.
      *
-     * @param own whether the engine makes and deletes it, rather than somebody else
-     * @throws IOException when a link of that name is not the engine's
+     * @param own whether the engine manages the bridge, rather than the user
+     * @throws IOException if an interface of that name is not the engine's
      */
     public void make(String name, List<Subnet> addresses, int mtu, boolean own) throws IOException {
         make(name, addresses, mtu, own, true);
@@ -103,17 +103,17 @@ public final class Bridges {
                 Optional<Netlink.Link> there = netlink.link(name);
                 if (there.isEmpty()) {
                     if (!own) {
-                        throw new IOException("there is no bridge " + name);
+                        throw new IOException("bridge " + name + " not found");
                     }
                     String before = hardwareOfBridges.get(name);
                     netlink.addBridge(name, before == null ? hardware() : bytes(before), mtu);
                 } else if (!there.get().kind().equals("bridge")
                         || (own && !there.get().alias().equals(mark))) {
                     if (own) {
-                        throw new IOException(
-                                "there is a link " + name + " already, which Skep did not make; choose another name");
+                        throw new IOException("interface " + name
+                                + " already exists and was not created by Skep; choose another name");
                     }
-                    throw new IOException("the link " + name + " is no bridge");
+                    throw new IOException("interface " + name + " is not a bridge");
                 }
                 Netlink.Link bridge = netlink.require(name);
                 int index = bridge.index();
@@ -147,7 +147,7 @@ public final class Bridges {
         });
     }
 
-    /** Returns the link that a VLAN's is made at, such as {@code eth0} for {@code eth0.50}; nothing for other names. */
+    /** Returns the parent of a VLAN interface, such as {@code eth0} for {@code eth0.50}; empty for other names. */
     public static Optional<String> parentOfVlan(String name) {
         Matcher parts = VLAN.matcher(name);
         return parts.matches() && Integer.parseInt(parts.group(2)) <= VLAN_MAX
@@ -155,12 +155,13 @@ public final class Bridges {
                 : Optional.empty();
     }
 
-    /** Makes the link for a VLAN, such as {@code eth0.50}, unless there is a link of that name. */
+    /** Creates a VLAN interface, such as {@code eth0.50}, unless an interface of that name exists. */
     public void makeVlan(String name) throws IOException {
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
                 if (netlink.link(name).isEmpty()) {
-                    String parent = parentOfVlan(name).orElseThrow(() -> new IOException("there is no link " + name));
+                    String parent =
+                            parentOfVlan(name).orElseThrow(() -> new IOException("interface " + name + " not found"));
                     int at = netlink.require(parent).index();
                     netlink.up(at);
                     netlink.addVlan(name, at, Integer.parseInt(name.substring(parent.length() + 1)));
@@ -171,18 +172,18 @@ public final class Bridges {
                 return true;
             } catch (LinuxException e) {
                 throw e.number() == LinuxException.EOPNOTSUPP
-                        ? new IOException("the kernel of this machine has no VLANs: install its module 8021q", e)
+                        ? new IOException("the kernel has no VLAN support; install the 8021q module", e)
                         : e;
             }
         });
     }
 
-    /** Deletes the link of a VLAN that the engine made. */
+    /** Deletes a VLAN interface that the engine created. */
     public void deleteVlan(String name) throws IOException {
         delete(name, "vlan");
     }
 
-    /** Deletes a bridge that the engine made. */
+    /** Deletes a bridge that the engine created. */
     public void delete(String name) throws IOException {
         delete(name, "bridge");
     }
@@ -216,7 +217,7 @@ public final class Bridges {
         });
     }
 
-    /** Whether a link is one that the engine made. */
+    /** Whether the engine created an interface. */
     public boolean made(Netlink.Link link) {
         return link.alias().equals(mark);
     }
@@ -246,7 +247,7 @@ public final class Bridges {
         });
     }
 
-    /** Returns the addresses of a bridge that somebody else made. */
+    /** Returns the addresses of a user-managed bridge. */
     public List<Subnet> addresses(String name) throws IOException {
         return host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
@@ -311,7 +312,7 @@ public final class Bridges {
                                     .link(cable.bridge())
                                     .filter(this::made)
                                     .isEmpty()) {
-                        throw new IOException("the bridge " + cable.bridge() + " is missing, or is not Skep's");
+                        throw new IOException("bridge " + cable.bridge() + " is missing, or was not created by Skep");
                     }
                     if (!reattach(cable)) {
                         plug.run();
@@ -352,7 +353,7 @@ public final class Bridges {
         });
     }
 
-    /** Takes both ends of a cable away; it is no error when there are none. */
+    /** Deletes a veth pair, if it exists. */
     public void unplug(String hostLink) throws IOException {
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
@@ -362,7 +363,7 @@ public final class Bridges {
         });
     }
 
-    /** Sends what a container has no other route for by these gateways, one of each family at most. */
+    /** Replaces a container's default routes, with at most one gateway for each family. */
     public static void setGateways(NetworkNamespace container, List<InetAddress> gateways, String link)
             throws IOException {
         container.run(() -> {
@@ -384,7 +385,7 @@ public final class Bridges {
         });
     }
 
-    /** Lets the host pass packets on between its links. Returns whether it did not before. */
+    /** Enables IP forwarding. Returns whether it was disabled before. */
     public boolean forward(boolean six) throws IOException {
         return host.run(() -> {
             boolean changed = false;

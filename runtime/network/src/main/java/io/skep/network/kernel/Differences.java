@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Differences {
     /** Mends what the engine makes on the host at each start. */
-    public static final String RESTART_ENGINE = "restart skepd: it makes this anew, and containers run on";
+    public static final String RESTART_ENGINE = "restart skepd to recreate it; containers keep running";
 
     /** Mends what a container gets when it starts. */
     public static final String RESTART_CONTAINER =
-            "start the container anew; for a task, remove the container and the swarm starts another one";
+            "restart the container; for a task, remove the container and the swarm replaces it";
 
     /**
-     * One difference.
+     * A difference between the kernel's state and the desired state.
      *
-     * @param where such as a container or a network
-     * @param wayOut what a user can do about it
+     * @param where the affected object, such as a container or a network
+     * @param wayOut the suggested fix
      */
     public record Difference(String where, String what, String wayOut) {}
 
@@ -155,7 +155,7 @@ public final class Differences {
         if (host.run(sysctl::isSet)) {
             sysctls.add(sysctl);
         } else {
-            add(where, "the sysctl " + sysctl + " is not " + value, "sysctl -w " + sysctl + "=" + value);
+            add(where, "sysctl " + sysctl + " is not " + value, "sysctl -w " + sysctl + "=" + value);
         }
     }
 
@@ -178,7 +178,7 @@ public final class Differences {
         add(where, what, RESTART_ENGINE);
     }
 
-    /** Returns what a user calls a container. */
+    /** Returns the display name of a container. */
     public String container(String id) {
         return "container " + containers.getOrDefault(id, id);
     }

@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
 
-/** Asks other hosts whether they are there. */
+/** Checks whether other hosts are reachable. */
 public interface Echo extends AutoCloseable {
-    /** Asks a host; the answer can be fetched later. */
+    /** Sends a ping without waiting for the reply. */
     void ask(InetAddress host) throws IOException;
 
-    /** Returns who has answered since the last call. */
+    /** Returns the hosts that have replied since the last call. */
     List<InetAddress> answers() throws IOException;
 
     @Override

@@ -14,10 +14,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares tables of nftables with what they should be. Who writes a table writes it once more, into a namespace that
- * is made for that alone: so the kernel tells both in the same words.
+ * Compares nftables tables with their desired content. The owner of a table writes it again into a scratch network
+ * namespace, so that both versions are listed in the same normalized form.
  *
- * <p>Threads: one.
+ * <p>Not thread-safe.
  */
 public final class FilterComparison implements AutoCloseable {
     /** Those that are told of one table; more would not be read. */
@@ -45,13 +45,13 @@ public final class FilterComparison implements AutoCloseable {
         return differences;
     }
 
-    /** Writes a table, or takes it away, whatever is there. */
+    /** Writes or deletes a table, regardless of its current state. */
     public interface Writer {
         void write(NetworkNamespace namespace) throws IOException;
     }
 
     /**
-     * Names what is other in a table.
+     * Reports the differences in a table.
      *
      * @param table with its family, such as {@code ip skep_mesh}
      */
@@ -73,7 +73,7 @@ public final class FilterComparison implements AutoCloseable {
         String suffix = " (nftables, table " + table + ")";
         if (there.isEmpty() || wanted.isEmpty()) {
             differences.addOfRuleset(
-                    where, (there.isEmpty() ? "all rules are missing" : "there are rules that nobody needs") + suffix);
+                    where, (there.isEmpty() ? "all rules are missing" : "stale rules are present") + suffix);
             return;
         }
         List<String> found = new ArrayList<>();
@@ -91,15 +91,15 @@ public final class FilterComparison implements AutoCloseable {
     private static void compare(
             String part, @Nullable List<String> wanted, @Nullable List<String> there, List<String> found) {
         if (wanted == null || there == null) {
-            found.add(wanted == null ? "nobody needs the " + part : "the " + part + " is missing");
+            found.add(wanted == null ? "unexpected " + part : part + " is missing");
             return;
         }
         List<String> missing = without(wanted, there);
         List<String> more = without(there, wanted);
-        missing.forEach(each -> found.add("\"" + each + "\" is missing in the " + part));
-        more.forEach(each -> found.add("Skep did not write \"" + each + "\" in the " + part));
+        missing.forEach(each -> found.add("\"" + each + "\" is missing from " + part));
+        more.forEach(each -> found.add("unexpected \"" + each + "\" in " + part));
         if (missing.isEmpty() && more.isEmpty() && !wanted.equals(there)) {
-            found.add("the rules of the " + part + " are in another order");
+            found.add("the rules of " + part + " are out of order");
         }
     }
 

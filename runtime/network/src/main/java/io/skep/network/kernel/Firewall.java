@@ -13,55 +13,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The packet filter of one engine: a table of its own in nftables, which each change replaces as a whole, in one step
- * of the kernel. So there is never a moment without rules, and it does not matter what a killed engine left.
+ * Manages one engine's nftables table. Each change replaces the whole table atomically, so the rules are never missing,
+ * and leftovers of a killed engine do not matter.
  *
  * <ul>
- *   <li>{@code prerouting} and {@code output} send what comes for a published port of the host to its container.
- *   <li>{@code postrouting} gives packets that leave a bridge the host's address, also those that go back to where they
- *       came from by a published port.
- *   <li>{@code forward} lets into a bridge only what answers or was published, and nothing in or out of an internal
- *       one.
- *   <li>{@code redirects} keeps the host from telling containers to talk to each other without it.
- *   <li>{@code guard} keeps containers from the host's 127.0.0.1, which is routed to bridges for published ports.
+ *   <li>{@code prerouting} and {@code output} apply DNAT from published host ports to containers.
+ *   <li>{@code postrouting} masquerades packets that leave a bridge, and hairpin connections to published ports.
+ *   <li>{@code forward} admits only replies and published ports into a bridge, and isolates internal networks.
+ *   <li>{@code redirects} drops ICMP redirects that would make containers bypass the host.
+ *   <li>{@code guard} blocks containers from the host's 127.0.0.1, which is routed to bridges for published ports.
  * </ul>
  *
- * <p>A verdict of this table is none for others: what a firewall of the host drops stays dropped. So bridges are let
- * through there as well ({@link HostFirewall}), also when it begins later.
+ * <p>An accept verdict in this table does not override a drop in another one. So {@link HostFirewall} also allows the
+ * bridges in the host's firewall, even if that starts later.
  *
- * <p>Threads: any. Changes that arrive while one is made are made together by the next.
+ * <p>Thread-safe. Changes that arrive during an update are batched into the next one.
  */
 public final class Firewall {
     private static final Logger LOG = LoggerFactory.getLogger(Firewall.class);
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9_.:@+-]{1,15}");
 
     /**
-     * A bridge.
+     * The firewall settings of a bridge.
      *
-     * @param internal whether nothing gets in or out
-     * @param masquerade whether what leaves it has the host's address
+     * @param internal whether all traffic to and from other interfaces is dropped
+     * @param masquerade whether outbound traffic is masqueraded
      */
     public record Bridge(String name, List<Subnet> subnets, boolean internal, boolean masquerade) {
         public Bridge {
             subnets = List.copyOf(subnets);
             if (!NAME.matcher(name).matches()) {
-                throw new IllegalArgumentException("no bridge can be called \"" + name + "\"");
+                throw new IllegalArgumentException("invalid bridge name \"" + name
+                        + "\": expected 1 to 15 letters, digits or characters from _.:@+-");
             }
         }
     }
 
     /**
-     * A port of the host that is one of a container.
+     * A host port that is forwarded to a container port.
      *
      * @param protocol tcp, udp or sctp
-     * @param address of the host; the unspecified one for all of its family
+     * @param address host address; the wildcard address for all addresses of its family
      */
     public record Published(String protocol, InetAddress address, int port, InetAddress target, int targetPort) {}
 
     /**
-     * All there is to filter.
+     * The desired state of the firewall.
      *
-     * @param tunnels links that only the host's own firewall must let through, as it does bridges
+     * @param tunnels interfaces that need only be allowed in the host's firewall, like the bridges
      */
     public record Rules(List<Bridge> bridges, List<Published> published, List<String> tunnels) {
         public Rules {
@@ -98,8 +97,8 @@ public final class Firewall {
     private @Nullable Rules applied;
 
     /**
-     * @param table its name, which no other engine of the host has
-     * @param rules returns what is wanted at the moment
+     * @param table name of the table; unique among the engines of the host
+     * @param rules supplies the current desired state
      */
     public Firewall(NetworkNamespace host, String table, Supplier<Rules> rules) {
         this.host = host;
@@ -108,7 +107,7 @@ public final class Firewall {
         this.rules = rules;
     }
 
-    /** Makes the rules what is wanted by now. */
+    /** Applies the current desired state. */
     public void apply() throws IOException {
         long ticket = asked.incrementAndGet();
         lock.lock();
@@ -134,7 +133,7 @@ public final class Firewall {
         try {
             ofHost.letThrough(links);
         } catch (IOException e) {
-            LOG.warn("failed to update the rules for containers in the host's firewall: {}", e.getMessage());
+            LOG.warn("firewall: failed to update the container rules in the host firewall: {}", e.getMessage());
         }
     }
 
@@ -153,7 +152,7 @@ public final class Firewall {
             differences.reconcile(
                     "nftables table " + table,
                     () -> comparison.compare(
-                            "bridges and published ports of containers",
+                            "container bridges and published ports",
                             host,
                             "inet " + table,
                             draft -> Programs.run(draft, text(table, wanted), "nft", "-f", "-")),
@@ -174,7 +173,7 @@ public final class Firewall {
         }
     }
 
-    /** Takes all rules away. */
+    /** Removes all rules. */
     public void remove() throws IOException {
         lock.lock();
         try {
@@ -186,7 +185,7 @@ public final class Firewall {
         }
     }
 
-    /** Returns what of the host cuts containers off and what to do about it, or nothing. */
+    /** Returns a warning with a fix if the host firewall blocks containers, or the empty string. */
     public String warning() {
         return ofHost.warning();
     }

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks by ICMP echo. A host's kernel answers, however busy the host is and whatever happens to its daemons.
+ * Pings hosts with ICMP echo. The kernel replies regardless of the host's load and the state of its daemons.
  *
- * <p>Threads: one.
+ * <p>Not thread-safe.
  */
 public final class HostEcho implements Echo {
     private static final Logger LOG = LoggerFactory.getLogger(HostEcho.class);
@@ -57,7 +57,7 @@ public final class HostEcho implements Echo {
             LinuxSockets.sendTo(socket(isSix), other, message.array());
         } catch (LinuxException e) {
             // There may be no way to it just now.
-            LOG.debug("{} is not asked: {}", other, e.getMessage());
+            LOG.debug("ping: failed to send to {}: {}", other, e.getMessage());
         }
     }
 

@@ -10,14 +10,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The firewall that a host has of its own. What it drops no other table can save, so bridges get rules in it that let
- * them through, and lose them when nobody needs them.
+ * Allows container traffic in the host's own firewall, whose drops no other table can override. It adds accept rules
+ * for the bridges and removes them when they are no longer needed.
  *
- * <p>It may be made with iptables, be they of nftables or of the older kind, or with nftables alone: then it is each
- * chain that drops what no rule of it lets through. One that takes no rules from others, as that of firewalld, is named
- * in a {@linkplain #warning() warning}.
+ * <p>It supports iptables, with the nft or legacy backend, and native nftables, where it changes every forward chain
+ * that drops by default. A chain that rejects rules from other programs, such as firewalld's, is reported in a
+ * {@linkplain #warning() warning}.
  *
- * <p>Threads: one at a time; the warning may be read by any.
+ * <p>Not thread-safe, except for reading the warning.
  */
 final class HostFirewall {
     private static final Logger LOG = LoggerFactory.getLogger(HostFirewall.class);
@@ -31,21 +31,21 @@ final class HostFirewall {
     private final String name;
     private volatile String warning = "";
 
-    /** @param name tells the rules of this engine from those of others */
+    /** @param name distinguishes this engine's rules from others */
     HostFirewall(NetworkNamespace host, String name) {
         this.host = host;
         this.name = name;
     }
 
-    /** Returns what cuts containers off and what to do about it, or nothing. */
+    /** Returns a warning with a fix if the firewall blocks containers, or the empty string. */
     String warning() {
         return warning;
     }
 
     /**
-     * Lets what comes from or goes to these links through, and no others.
+     * Allows forwarding from and to exactly these interfaces.
      *
-     * @throws IOException when iptables rejects the rules; the other firewalls are changed all the same
+     * @throws IOException if iptables rejects the rules; the other firewalls are still updated
      */
     void letThrough(List<String> links) throws IOException {
         IOException failure = null;
@@ -65,7 +65,7 @@ final class HostFirewall {
     void compare(Differences differences, List<String> links) {
         for (Change change : changes(links)) {
             differences.addOfRuleset(
-                    "firewall of this host",
+                    "host firewall",
                     "the rules that accept container traffic are missing or outdated in " + change.chain());
         }
     }
@@ -84,7 +84,7 @@ final class HostFirewall {
                     planIptables(table.program(), links, changes);
                 }
             } catch (IOException e) {
-                LOG.debug("{} is not used: {}", table.program(), e.getMessage());
+                LOG.debug("firewall: skipping {}: {}", table.program(), e.getMessage());
             }
         }
         planNftables(links, changes);
@@ -143,11 +143,11 @@ final class HostFirewall {
             batch.add("COMMIT");
             // The names end so for the older kind, too: iptables-legacy-restore.
             changes.add(new Change(
-                    "the chain FORWARD of " + program,
+                    program + " chain FORWARD",
                     String.join("\n", batch) + "\n",
                     List.of(program + "-restore", "-w", "--noflush")));
         } catch (IOException e) {
-            LOG.debug("{} is not used: {}", program, e.getMessage());
+            LOG.debug("firewall: skipping {}: {}", program, e.getMessage());
         }
     }
 
@@ -175,7 +175,7 @@ final class HostFirewall {
             }
         } catch (IOException e) {
             // A chain may vanish while a firewall reloads; its notification starts another pass.
-            LOG.debug("failed to read the host's firewall: {}", e.getMessage());
+            LOG.debug("firewall: failed to read the host firewall: {}", e.getMessage());
             return;
         }
         if (!found.isEmpty() && !found.equals(warning)) {
@@ -228,19 +228,17 @@ final class HostFirewall {
                         .append('\n'));
         try {
             var _ = run(batch.toString(), "nft", "--check", "-f", "-");
-            changes.add(new Change("the chain " + chain + " of nftables", batch.toString(), List.of("nft", "-f", "-")));
+            changes.add(new Change("nftables chain " + chain, batch.toString(), List.of("nft", "-f", "-")));
             return "";
         } catch (IOException e) {
             if (String.valueOf(e.getMessage()).contains("No such file")) {
                 throw e;
             }
             LOG.debug("{}", e.getMessage());
-            return "The firewall of this host cuts containers off, in the chain " + chain
-                    + " of nftables, which takes no"
-                    + " rules from others: let the interfaces "
-                    + String.join(", ", links)
-                    + " through there (with firewalld: firewall-cmd --permanent --zone=trusted --add-interface=NAME,"
-                    + " and firewall-cmd --reload)";
+            return "the host firewall blocks container traffic in nftables chain " + chain
+                    + ", which rejects rules from" + " other programs; allow the interfaces " + String.join(", ", links)
+                    + " there (with firewalld: firewall-cmd --permanent --zone=trusted --add-interface=NAME,"
+                    + " then firewall-cmd --reload)";
         }
     }
 

@@ -16,12 +16,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A link of this host itself to other hosts (VXLAN), by which it reaches addresses behind them. Each host has one
- * hardware address in it, and no host floods: where an address is must be told.
+ * A VXLAN interface in the host's own namespace, through which it reaches addresses on other hosts. Each host has one
+ * MAC address in the VXLAN. There is no flooding, so every remote address needs static neighbor and FDB entries.
  *
- * <p>The link outlives the process; whoever opens it again finds what it was told.
+ * <p>The interface and its entries outlive the process, and are reused when it is opened again.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 public final class HostTunnel implements AutoCloseable {
     private static final Path SETTINGS = Path.of("/proc/sys/net");
@@ -51,16 +51,23 @@ public final class HostTunnel implements AutoCloseable {
     }
 
     /**
-     * What a tunnel is like; one that is otherwise is made anew.
+     * The configuration of a VXLAN interface. An existing interface with a different one is recreated.
      *
-     * @param identifier which packets between hosts carry (VNI)
-     * @param port where hosts await them (UDP)
-     * @param hardware of this host in it
-     * @param address of this host in it, with the prefix of what is behind other hosts
-     * @param mtu what fits into a packet between hosts
-     * @param six whether hosts reach each other by IPv6
+     * @param identifier VXLAN network identifier (VNI)
+     * @param port UDP destination port
+     * @param hardware MAC address of this host
+     * @param address IP address of this host, with the prefix length of the remote addresses
+     * @param mtu MTU of the interface
+     * @param six whether the underlay network is IPv6
      */
-    public record Kind(int identifier, int port, String hardware, Subnet address, int mtu, boolean six) {}
+    public record Kind(int identifier, int port, String hardware, Subnet address, int mtu, boolean six) {
+        /** A stored format: the alias of the interface, which later versions compare with theirs. */
+        @Override
+        public String toString() {
+            return "Kind[identifier=" + identifier + ", port=" + port + ", hardware=" + hardware + ", address="
+                    + address + ", mtu=" + mtu + ", six=" + six + "]";
+        }
+    }
 
     /**
      * A default route for packets with a firewall mark.
@@ -132,7 +139,7 @@ public final class HostTunnel implements AutoCloseable {
             Tunnels.useEncryptedSourcePorts(message);
         }
         message.end(data).end(info);
-        netlink.change(message, "make the link " + name + " to other hosts (VXLAN " + kind.identifier() + ")");
+        netlink.change(message, "create VXLAN interface " + name + " (VNI " + kind.identifier() + ")");
     }
 
     /** Changes a setting, unless the kernel does not have it, such as without IPv6. */
@@ -143,12 +150,12 @@ public final class HostTunnel implements AutoCloseable {
         }
     }
 
-    /** Returns all that the tunnel was told. */
+    /** Returns the peers that have neighbor and FDB entries. */
     public Set<Tunnels.Peer> peers() throws IOException {
         return Tunnels.peers(netlink, index);
     }
 
-    /** Names what the tunnel was told otherwise, or not at all. */
+    /** Reports missing, wrong and stale peer entries. */
     public void compare(Differences differences, String where, Set<Tunnels.Peer> wanted) throws IOException {
         Tunnels.compare(differences, where, netlink, index, wanted);
     }
@@ -170,11 +177,11 @@ public final class HostTunnel implements AutoCloseable {
         }
     }
 
-    /** Tells where another host is. */
+    /** Adds or replaces the FDB entry of a host. */
     public void putHost(String hardware, InetAddress end) throws IOException {
         netlink.change(
                 host(Tunnels.NEW_NEIGHBOUR, Netlink.CREATE | Tunnels.REPLACE, hardware, end),
-                "send packets for " + hardware + " to " + Subnet.text(end));
+                "add FDB entry " + hardware + " via " + Subnet.text(end));
     }
 
     public void removeHost(String hardware, InetAddress end) throws IOException {
@@ -187,14 +194,14 @@ public final class HostTunnel implements AutoCloseable {
                 .attribute(Tunnels.NEIGHBOUR_ADDRESS, end.getAddress());
     }
 
-    /** Tells behind which host an address is; what was told of it before is replaced. */
+    /** Adds or replaces the neighbor entry of an address. */
     public void put(InetAddress address, String hardware) throws IOException {
         byte[] bytes = address.getAddress();
         netlink.change(
                 neighbour(Tunnels.NEW_NEIGHBOUR, Netlink.CREATE | Tunnels.REPLACE, Netlink.family(bytes), 0)
                         .attribute(Tunnels.NEIGHBOUR_ADDRESS, bytes)
                         .attribute(Tunnels.NEIGHBOUR_HARDWARE, Tunnels.bytes(hardware)),
-                "take note of " + Subnet.text(address));
+                "add neighbor entry " + Subnet.text(address));
     }
 
     public void remove(InetAddress address) throws IOException {
@@ -212,7 +219,7 @@ public final class HostTunnel implements AutoCloseable {
 
     private void forget(NetlinkMessage message) throws IOException {
         try {
-            netlink.change(message, "forget what it was told");
+            netlink.change(message, "delete a tunnel entry, route or rule");
         } catch (LinuxException e) {
             if (e.number() != LinuxException.ENOENT && e.number() != LinuxException.ESRCH) {
                 throw e;
@@ -233,7 +240,7 @@ public final class HostTunnel implements AutoCloseable {
                         .attribute(
                                 Netlink.ROUTE_LINK,
                                 netlink.require(route.link()).index()),
-                "add a route by " + route.link());
+                "add route via " + route.link());
         List<Integer> protocols = rules(place).getOrDefault(mark, List.of());
         if (protocols.equals(List.of(Netlink.ROUTE_PROTOCOL_KERNEL))) {
             return;
@@ -242,14 +249,14 @@ public final class HostTunnel implements AutoCloseable {
                 rule(NEW_RULE, Netlink.CREATE, mark, place)
                         .attribute(RULE_FROM_LINK, from)
                         .attribute(RULE_PROTOCOL, new byte[] {Netlink.ROUTE_PROTOCOL_KERNEL}),
-                "add a rule for routes by " + route.link());
+                "add routing rule for " + route.link());
         // Older versions set no protocol. The kernel deletes the oldest match, so there always is a rule.
         for (int i = 0; i < protocols.size(); i++) {
             forget(rule(DELETE_RULE, 0, mark, place));
         }
     }
 
-    /** Takes back {@link #routeMarked}. */
+    /** Reverts {@link #routeMarked}. */
     public void stopMarked(int mark, int place) throws IOException {
         forget(rule(DELETE_RULE, 0, mark, place));
         forget(route(Netlink.DELETE_ROUTE, 0, mark, ANY_PROTOCOL));
@@ -296,7 +303,7 @@ public final class HostTunnel implements AutoCloseable {
                 .attribute(RULE_TABLE, mark);
     }
 
-    /** Returns the marks that have a rule at that place. */
+    /** Returns the marks that have a rule with that priority. */
     public Set<Integer> marks(int place) throws IOException {
         return new HashSet<>(rules(place).keySet());
     }
@@ -327,12 +334,12 @@ public final class HostTunnel implements AutoCloseable {
         return marks;
     }
 
-    /** Takes the tunnel away, with all that it was told. */
+    /** Deletes the interface with all its entries. */
     public void delete() throws IOException {
         netlink.delete(index);
     }
 
-    /** Lets go of the tunnel, which works on. */
+    /** Closes the netlink socket; the interface keeps working. */
     @Override
     public void close() throws IOException {
         netlink.close();

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The links of a network namespace with their addresses, and its routes, as the kernel tells them at one time.
+ * A snapshot of the interfaces, addresses and routes of a network namespace.
  *
- * @param addresses by the index of the link
+ * @param addresses by interface index
  */
 public record Inventory(List<Netlink.Link> links, Map<Integer, List<Subnet>> addresses, List<Netlink.Route> routes) {
     public Inventory {
@@ -34,21 +34,21 @@ public record Inventory(List<Netlink.Link> links, Map<Integer, List<Subnet>> add
         return link(name).map(Netlink.Link::index).orElse(0);
     }
 
-    /** Names what a link lacks of being there, up and having these addresses; returns whether it is there. */
+    /** Reports an interface that is missing, down or without these addresses; returns whether it exists. */
     private boolean compareAddresses(
             Differences differences, String where, String name, List<Subnet> wanted, String wayOut) {
         Optional<Netlink.Link> link = link(name);
         if (link.isEmpty()) {
-            differences.add(where, "the link " + name + " is missing", wayOut);
+            differences.add(where, "interface " + name + " is missing", wayOut);
             return false;
         }
         if (!link.get().up()) {
-            differences.add(where, "the link " + name + " is down", wayOut);
+            differences.add(where, "interface " + name + " is down", wayOut);
         }
         List<Subnet> there = addresses.getOrDefault(link.get().index(), List.of());
         for (Subnet address : wanted) {
             if (!there.contains(address)) {
-                differences.add(where, "the link " + name + " has not the address " + address, wayOut);
+                differences.add(where, "interface " + name + " is missing address " + address, wayOut);
             }
         }
         return true;
@@ -64,7 +64,7 @@ public record Inventory(List<Netlink.Link> links, Map<Integer, List<Subnet>> add
             if (link.up()
                     && addresses.getOrDefault(link.index(), List.of()).contains(address)
                     && !Netlink.hasPrefixRoute(routes, link.index(), address)) {
-                differences.add(where, "the route to " + address.network() + " via " + name + " is missing", wayOut);
+                differences.add(where, "route to " + address.network() + " via " + name + " is missing", wayOut);
             }
         }
         return true;
@@ -77,7 +77,7 @@ public record Inventory(List<Netlink.Link> links, Map<Integer, List<Subnet>> add
         }
         int master = link(name).orElseThrow().master();
         if (master == 0 || master != index(bridge)) {
-            differences.add(where, "the link " + name + " is not attached to the bridge " + bridge, wayOut);
+            differences.add(where, "interface " + name + " is not attached to bridge " + bridge, wayOut);
         }
         return true;
     }
@@ -91,8 +91,7 @@ public record Inventory(List<Netlink.Link> links, Map<Integer, List<Subnet>> add
         if (!hardware.equals(cable.hardware())) {
             differences.add(
                     where,
-                    "the link " + cable.link() + " has the hardware address " + hardware + " rather than "
-                            + cable.hardware(),
+                    "interface " + cable.link() + " has MAC address " + hardware + " instead of " + cable.hardware(),
                     Differences.RESTART_CONTAINER);
         }
     }

@@ -17,19 +17,18 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Encrypts what encrypted networks send between hosts, and drops what comes in the clear: ESP in transport mode around
- * the packets of VXLAN, with keys and numbers as Docker Engines have them.
+ * Encrypts the VXLAN traffic of encrypted overlay networks and drops their unencrypted traffic. It uses ESP in
+ * transport mode, with the same keys and SPIs as Docker Engine.
  *
- * <p>For each other host there is a state for each key that it may send with, one for the key that this host sends
- * with, and a policy that has marked packets encrypted by it. Rules of the packet filter mark the packets of encrypted
- * networks. All of it is in the kernel alone and is compared with what is wanted, so whoever comes next goes on with
- * it.
+ * <p>Each peer has an inbound security association (SA) for every key, an outbound SA for the primary key, and a policy
+ * that applies the outbound SA to marked packets. nftables rules mark the packets of encrypted networks. All state is
+ * in the kernel and is reconciled with the desired state, so a restarted daemon reuses it.
  *
- * <p>Two independent means keep packets from leaving in the clear. Without the policies, a rule of nftables drops them.
- * Without nftables, which any firewall reload may flush, one more policy selects them by their UDP source ports and
- * requires ESP to whichever host they go.
+ * <p>Two independent mechanisms prevent cleartext from leaving. If the policies are missing, an nftables rule drops the
+ * packets. If the nftables rules are missing, as after a firewall reload, a fallback policy selects the packets by UDP
+ * source port and requires ESP for every destination.
  *
- * <p>Threads: one at a time.
+ * <p>Not thread-safe.
  */
 public final class Ipsec {
     /** Known to every engine: the mark of packets that are to be encrypted, and the owner of states. */
@@ -72,26 +71,26 @@ public final class Ipsec {
 
     /** Why a node has no encrypted networks. */
     public static final String IMPOSSIBLE =
-            "the kernel of this node has no ESP, which that needs: install its modules esp4 and gcm";
+            "the kernel of this node has no ESP support; install the esp4 and gcm modules";
 
     private final NetworkNamespace host;
 
     /**
-     * A key that all nodes have.
+     * An encryption key shared by all nodes.
      *
-     * @param bytes 16 of them
-     * @param tag which of the keys of all times it is
+     * @param bytes the 16-byte key
+     * @param tag identifies the key across rotations
      */
     public record Key(ByteString bytes, int tag) {}
 
     /**
-     * What is wanted.
+     * The desired IPsec configuration.
      *
-     * @param local address that packets between hosts are sent from
+     * @param local data path address of this host
      * @param port UDP port of VXLAN
-     * @param keys the one to send with first
-     * @param peers other hosts
-     * @param networks what packets of encrypted networks carry (VNI)
+     * @param keys the primary key first
+     * @param peers data path addresses of the other hosts
+     * @param networks VNIs of the encrypted networks
      */
     public record Paths(InetAddress local, int port, List<Key> keys, Set<InetAddress> peers, Set<Integer> networks) {
         public Paths {
@@ -101,13 +100,13 @@ public final class Ipsec {
         }
     }
 
-    /** One direction between two hosts with one key. */
+    /** A security association: one direction between two hosts, with one key. */
     record State(InetAddress from, InetAddress to, int number) {}
 
     /**
-     * A policy of this class.
+     * An outbound XFRM policy.
      *
-     * @param from the unspecified address, as is {@code to}, for the one that selects by source ports
+     * @param from the wildcard address, as is {@code to}, for the fallback policy that selects by source port
      */
     private record Policy(InetAddress from, InetAddress to, int port) {
         static Policy bySourcePorts(Paths paths) {
@@ -144,8 +143,8 @@ public final class Ipsec {
         try {
             return host.run(() -> {
                 try (Netlink netlink = Netlink.openForTransformations()) {
-                    netlink.change(add(probe, new Key(ByteString.copyFrom(new byte[16]), 0)), "encrypt");
-                    netlink.change(delete(probe), "forget a state");
+                    netlink.change(add(probe, new Key(ByteString.copyFrom(new byte[16]), 0)), "add IPsec state");
+                    netlink.change(delete(probe), "delete IPsec state");
                     return true;
                 }
             });
@@ -155,9 +154,9 @@ public final class Ipsec {
     }
 
     /**
-     * Makes the kernel do what is wanted.
+     * Applies a configuration.
      *
-     * @param only whether it is to do nothing else of what an engine asked it for
+     * @param only whether to delete all other states and policies of engines
      */
     public void apply(Paths wanted, boolean only) throws IOException {
         host.run(() -> {
@@ -167,7 +166,7 @@ public final class Ipsec {
                 Set<Policy> others = policies(netlink);
                 Policy general = Policy.bySourcePorts(wanted);
                 if (!wanted.networks().isEmpty() && !others.remove(general)) {
-                    netlink.change(requireEncryption(general), "require encryption");
+                    netlink.change(requireEncryption(general), "add the IPsec policy that requires encryption");
                 }
                 for (InetAddress peer : wanted.peers()) {
                     for (Key key : wanted.keys()) {
@@ -176,7 +175,7 @@ public final class Ipsec {
                     Key own = wanted.keys().getFirst();
                     State out = state(wanted.local(), peer, own);
                     put(netlink, out, own, before, now);
-                    netlink.change(policy(out, wanted.port()), "encrypt what is for " + Subnet.text(peer));
+                    netlink.change(policy(out, wanted.port()), "add IPsec policy for " + Subnet.text(peer));
                     others.remove(new Policy(wanted.local(), peer, wanted.port()));
                 }
                 if (!only) {
@@ -245,7 +244,9 @@ public final class Ipsec {
             return;
         }
         try {
-            netlink.change(add(state, key), "encrypt between " + state.from() + " and " + state.to());
+            netlink.change(
+                    add(state, key),
+                    "add IPsec state from " + Subnet.text(state.from()) + " to " + Subnet.text(state.to()));
         } catch (LinuxException e) {
             // An engine beside this one has it; with the same number it has the same key.
             if (e.number() != LinuxException.EEXIST) {
@@ -256,7 +257,7 @@ public final class Ipsec {
 
     private static void forget(Netlink netlink, NetlinkMessage message) throws IOException {
         try {
-            netlink.change(message, "forget how it encrypted");
+            netlink.change(message, "delete IPsec state or policy");
         } catch (LinuxException e) {
             if (e.number() != LinuxException.ESRCH && e.number() != LinuxException.ENOENT) {
                 throw e;
@@ -332,7 +333,7 @@ public final class Ipsec {
         }
     }
 
-    /** Makes what lets one host read what another sends with a key (struct xfrm_usersa_info). */
+    /** Builds the request that adds a security association (struct xfrm_usersa_info). */
     static NetlinkMessage add(State state, Key key) {
         ByteBuffer body = body(STATE_BYTES);
         address(body, SELECTOR_BYTES, state.to());

@@ -6,13 +6,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads settings of the kernel, which are whole only when read at once: by pieces, a number has one digit. */
+/** Reads small files under /proc in a single read. Reading a sysctl in pieces would truncate a number to one digit. */
 public final class KernelFiles {
     private static final int BYTES_MAX = 4096;
 
     private KernelFiles() {}
 
-    /** Returns what a small file below /proc says, without white space around it. */
+    /** Returns the content of a small file under /proc, without surrounding white space. */
     public static String read(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = new byte[BYTES_MAX];

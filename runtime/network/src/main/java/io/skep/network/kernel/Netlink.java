@@ -19,10 +19,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Links, addresses and routes of the network namespace in which it was opened, through a socket of the kernel's
- * rtnetlink.
+ * An rtnetlink client for the links, addresses and routes of the network namespace in which it was opened.
  *
- * <p>Threads: any, one request at a time.
+ * <p>Thread-safe; requests are serialized.
  */
 public final class Netlink implements AutoCloseable {
     private static final int HEADER_BYTES = 16;
@@ -101,11 +100,11 @@ public final class Netlink implements AutoCloseable {
     static final int NEW_GENERATION = 10 << 8 | 15;
 
     /**
-     * A link.
+     * A network interface.
      *
-     * @param kind such as bridge or veth; empty for a real one
-     * @param alias what somebody wrote on it, or empty
-     * @param master index of the bridge it is a port of, or 0
+     * @param kind such as bridge or veth; empty for a physical interface
+     * @param alias its alias (ifalias), or empty
+     * @param master index of the bridge that it is a port of, or 0
      */
     public record Link(
             int index, String name, String kind, String alias, int master, int mtu, boolean up, String hardware) {}
@@ -123,7 +122,7 @@ public final class Netlink implements AutoCloseable {
         return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, ROUTE));
     }
 
-    /** Opens a socket for what the kernel does to packets on their way (XFRM). */
+    /** Opens an XFRM socket, for IPsec. */
     static Netlink openForTransformations() throws IOException {
         return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, TRANSFORMATIONS));
     }
@@ -156,7 +155,7 @@ public final class Netlink implements AutoCloseable {
     }
 
     public Link require(String name) throws IOException {
-        return link(name).orElseThrow(() -> new LinuxException("link " + name, LinuxException.ENODEV));
+        return link(name).orElseThrow(() -> new LinuxException("interface " + name, LinuxException.ENODEV));
     }
 
     static Link link(ByteBuffer message) {
@@ -190,7 +189,7 @@ public final class Netlink implements AutoCloseable {
         return new Link(index, name, kind, alias, master, mtu, (flags & IFF_UP) != 0, hardware);
     }
 
-    /** Makes a bridge, which is down. */
+    /** Creates a bridge, initially down. */
     public void addBridge(String name, byte[] hardware, int mtu) throws IOException {
         NetlinkMessage message = new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE | CREATE | EXCLUSIVE)
                 .link(0, 0, 0, 0)
@@ -201,12 +200,12 @@ public final class Netlink implements AutoCloseable {
         }
         int info = message.begin(LINK_INFO);
         message.attribute(INFO_KIND, "bridge").end(info);
-        change(message, "make the bridge " + name);
+        change(message, "create bridge " + name);
     }
 
-    /** Makes a link for one VLAN of another link, which is down. */
+    /** Creates a VLAN interface, initially down. */
     void addVlan(String name, int parent, int vlan) throws IOException {
-        change(vlan(name, parent, vlan), "make the link " + name);
+        change(vlan(name, parent, vlan), "create VLAN interface " + name);
     }
 
     static NetlinkMessage vlan(String name, int parent, int vlan) throws LinuxException {
@@ -229,10 +228,9 @@ public final class Netlink implements AutoCloseable {
     }
 
     /**
-     * Makes two links that are the ends of one cable: one here, which is up and a port of a bridge, one in another
-     * namespace, which is down.
+     * Creates a veth pair. The local end is up and attached to a bridge; the peer is down, in another namespace.
      *
-     * @param mtu 0 for the usual one
+     * @param mtu 0 for the default
      */
     void addCable(String name, int bridge, int mtu, String peer, byte[] peerHardware, int peerNamespace)
             throws IOException {
@@ -255,22 +253,22 @@ public final class Netlink implements AutoCloseable {
             message.attribute(LINK_MTU, mtu);
         }
         message.end(inner).end(data).end(info);
-        change(message, "make the link " + name);
+        change(message, "create veth pair " + name);
     }
 
     public void up(int index) throws IOException {
         change(
                 new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE).link(0, index, IFF_UP, IFF_UP),
-                "set link " + index + " up");
+                "bring up interface " + index);
     }
 
-    /** Makes a link a port of a bridge. */
+    /** Attaches an interface to a bridge. */
     void setMaster(int index, int bridge) throws IOException {
         change(
                 new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE)
                         .link(0, index, 0, 0)
                         .attribute(LINK_MASTER, bridge),
-                "attach link " + index + " to a bridge");
+                "attach interface " + index + " to a bridge");
     }
 
     /** Gives another namespace an id in this one, so that a {@link NetlinkMonitor} here reports its changes. */
@@ -288,20 +286,20 @@ public final class Netlink implements AutoCloseable {
         }
     }
 
-    /** Writes something on a link, for whoever looks at it later. */
+    /** Sets the alias of an interface. */
     public void alias(int index, String alias) throws IOException {
         change(
                 new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE)
                         .link(0, index, 0, 0)
                         .attribute(LINK_ALIAS, alias.getBytes(StandardCharsets.UTF_8)),
-                "write on link " + index);
+                "set the alias of interface " + index);
     }
 
     /**
-     * Sets how a bridge treats one of its ports.
+     * Configures a bridge port.
      *
-     * @param back whether what came from the port may go back to it
-     * @param apart whether it reaches no other port that is set apart too
+     * @param back whether hairpin mode is enabled
+     * @param apart whether it is isolated from other isolated ports
      */
     void port(int index, boolean back, boolean apart) throws IOException {
         NetlinkMessage message = new NetlinkMessage(SET_LINK, REQUEST | ACKNOWLEDGE).link(AF_BRIDGE, index, 0, 0);
@@ -309,13 +307,15 @@ public final class Netlink implements AutoCloseable {
         message.attribute(PORT_BACK, new byte[] {(byte) (back ? 1 : 0)})
                 .attribute(PORT_ISOLATED, new byte[] {(byte) (apart ? 1 : 0)})
                 .end(info);
-        change(message, "set up link " + index + " as port of a bridge");
+        change(message, "configure interface " + index + " as a bridge port");
     }
 
-    /** Deletes a link and, of a cable, its other end; it is no error when there is none. */
+    /** Deletes an interface, and its veth peer, if it exists. */
     public void delete(int index) throws IOException {
         try {
-            change(new NetlinkMessage(DELETE_LINK, REQUEST | ACKNOWLEDGE).link(0, index, 0, 0), "delete link " + index);
+            change(
+                    new NetlinkMessage(DELETE_LINK, REQUEST | ACKNOWLEDGE).link(0, index, 0, 0),
+                    "delete interface " + index);
         } catch (LinuxException e) {
             if (e.number() != LinuxException.ENODEV) {
                 throw e;
@@ -334,7 +334,7 @@ public final class Netlink implements AutoCloseable {
     static String checked(String name) throws LinuxException {
         if (name.isEmpty() || name.getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX) {
             throw new LinuxException(
-                    "a link cannot be called \"" + name + "\" (at most " + NAME_BYTES_MAX + " bytes)",
+                    "invalid interface name \"" + name + "\" (expected 1 to " + NAME_BYTES_MAX + " bytes)",
                     LinuxException.EINVAL);
         }
         return name;
@@ -342,7 +342,7 @@ public final class Netlink implements AutoCloseable {
 
     // ---- addresses
 
-    /** Adds an address with its prefix to a link; one that is there is left. */
+    /** Adds an address to an interface, unless it has it. */
     public void addAddress(int index, Subnet address) throws IOException {
         byte[] bytes = address.address().getAddress();
         NetlinkMessage message = new NetlinkMessage(NEW_ADDRESS, REQUEST | ACKNOWLEDGE | CREATE)
@@ -354,7 +354,7 @@ public final class Netlink implements AutoCloseable {
         if (address.isIpv4() && address.length() < 31) {
             message.attribute(ADDRESS_BROADCAST, address.last().getAddress());
         }
-        create(message, "give link " + index + " the address " + address);
+        create(message, "add address " + address + " to interface " + index);
     }
 
     public void deleteAddress(int index, Subnet address) throws IOException {
@@ -363,7 +363,7 @@ public final class Netlink implements AutoCloseable {
                 .bytes(family(bytes), address.length(), 0, 0)
                 .number(index)
                 .attribute(ADDRESS_LOCAL, bytes);
-        change(message, "take the address " + address + " from link " + index);
+        change(message, "delete address " + address + " from interface " + index);
     }
 
     /** Returns the addresses of a link, each with its prefix. */
@@ -397,7 +397,7 @@ public final class Netlink implements AutoCloseable {
 
     // ---- routes
 
-    /** A route of the main table, to what is behind it. */
+    /** A route from any table except the local one. */
     public record Route(
             Subnet destination, int link, @Nullable InetAddress gateway) {}
 
@@ -432,13 +432,15 @@ public final class Netlink implements AutoCloseable {
 
     /** Adds the default route of a family. */
     void addDefaultRoute(InetAddress gateway, int link) throws IOException {
-        change(defaultRoute(NEW_ROUTE, CREATE | EXCLUSIVE, gateway, link), "add the default route by " + gateway);
+        change(
+                defaultRoute(NEW_ROUTE, CREATE | EXCLUSIVE, gateway, link),
+                "add default route via " + Subnet.text(gateway));
     }
 
-    /** Deletes the default route that goes by a gateway; it is no error when there is none. */
+    /** Deletes the default route via a gateway, if it exists. */
     void deleteDefaultRoute(InetAddress gateway, int link) throws IOException {
         try {
-            change(defaultRoute(DELETE_ROUTE, 0, gateway, link), "delete the default route by " + gateway);
+            change(defaultRoute(DELETE_ROUTE, 0, gateway, link), "delete default route via " + Subnet.text(gateway));
         } catch (LinuxException e) {
             if (e.number() != LinuxException.ESRCH) {
                 throw e;
@@ -453,26 +455,6 @@ public final class Netlink implements AutoCloseable {
                 .number(0)
                 .attribute(ROUTE_GATEWAY, bytes)
                 .attribute(ROUTE_LINK, link);
-    }
-
-    /** Adds a route to what is on the link itself. */
-    void addLinkRoute(Subnet destination, int link) throws IOException {
-        byte[] bytes = destination.address().getAddress();
-        change(
-                new NetlinkMessage(NEW_ROUTE, REQUEST | ACKNOWLEDGE | CREATE)
-                        .bytes(
-                                family(bytes),
-                                destination.length(),
-                                0,
-                                0,
-                                ROUTE_TABLE_MAIN,
-                                ROUTE_PROTOCOL_BOOT,
-                                bytes.length == 4 ? ROUTE_SCOPE_LINK : 0,
-                                ROUTE_UNICAST)
-                        .number(0)
-                        .attribute(ROUTE_DESTINATION, bytes)
-                        .attribute(ROUTE_LINK, link),
-                "add the route to " + destination);
     }
 
     /** Adds the route that the kernel creates with an address, in case it was deleted. The link must be up. */
@@ -492,7 +474,7 @@ public final class Netlink implements AutoCloseable {
             } else {
                 message.attribute(ROUTE_PRIORITY, ROUTE_PRIORITY_IPV6);
             }
-            create(message, "add the route to " + prefix);
+            create(message, "add route to " + prefix);
         }
     }
 
@@ -545,7 +527,7 @@ public final class Netlink implements AutoCloseable {
         try {
             var _ = request(message, -1);
         } catch (LinuxException e) {
-            throw new LinuxException("the kernel does not " + what, e.number());
+            throw new LinuxException("failed to " + what, e.number());
         }
     }
 
@@ -564,10 +546,10 @@ public final class Netlink implements AutoCloseable {
         return request(message, type);
     }
 
-    /** Sends a request and returns the answers of a type, until the kernel says that there are no more. */
+    /** Sends a request and collects the responses of one type. */
     private synchronized List<ByteBuffer> request(NetlinkMessage message, int type) throws IOException {
         if (closed) {
-            throw new IllegalStateException("the socket is closed");
+            throw new IllegalStateException("netlink socket is closed");
         }
         int current = ++sequence;
         LinuxSockets.send(descriptor, message.finish(current));
@@ -602,13 +584,13 @@ public final class Netlink implements AutoCloseable {
     }
 
     /**
-     * One message of the kernel, behind its header.
+     * A netlink message from the kernel, with its header parsed.
      *
-     * @param sender of a notification: the port id of the socket that made the change, usually its process id
+     * @param sender for a notification, the port id of the socket that made the change, usually its process id
      */
     record Answer(int type, int flags, int sequence, int sender, ByteBuffer body) {}
 
-    /** Takes apart what was received at once; what is cut off is left out. */
+    /** Splits a received buffer into messages; a truncated one is skipped. */
     static List<Answer> answers(ByteBuffer received) {
         List<Answer> answers = new ArrayList<>();
         while (received.remaining() >= HEADER_BYTES) {

@@ -5,7 +5,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Builds one request to the kernel: a header, a fixed part, attributes, which may hold others. */
+/** Builds a netlink request: a header, a fixed-size part and possibly nested attributes. */
 final class NetlinkMessage {
     private static final int BYTES_MAX = 4096;
     private static final int HEADER_BYTES = 16;

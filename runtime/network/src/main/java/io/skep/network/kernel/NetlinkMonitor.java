@@ -160,7 +160,7 @@ public final class NetlinkMonitor implements AutoCloseable {
                 }
             }
         } catch (LinuxException e) {
-            LOG.error("netlink: changes to the host's network are no longer noticed: {}", e.getMessage());
+            LOG.error("netlink: stopped monitoring the host network: {}", e.getMessage());
         }
     }
 

@@ -11,11 +11,10 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A network namespace: that of this process, or one that a file keeps alive.
+ * A network namespace: that of this process, or one that is bind-mounted on a file.
  *
- * <p>A thread that went to another namespace must never do anything else: each call to {@link #run} has a platform
- * thread of its own, which ends with it. What it opens (sockets, programs) belongs to the namespace for good and may be
- * used by any thread.
+ * <p>A thread that has entered another namespace must not be reused, so each call to {@link #run} gets a new platform
+ * thread. Sockets and processes created there stay in the namespace, and any thread may use them.
  */
 public final class NetworkNamespace {
     private static final Path OF_THREAD = Path.of("/proc/thread-self/ns/net");
@@ -27,7 +26,7 @@ public final class NetworkNamespace {
         this.path = path;
     }
 
-    /** What is done in a namespace. */
+    /** An action that runs inside a namespace. */
     public interface Work<T> {
         T run() throws IOException;
     }
@@ -41,7 +40,7 @@ public final class NetworkNamespace {
         return new NetworkNamespace(path);
     }
 
-    /** Makes a new namespace, which lives until it is deleted; in it there is only a loopback, which is up. */
+    /** Creates a namespace that lives until it is deleted. It has only a loopback interface, which is up. */
     public static NetworkNamespace create(Path path) throws IOException {
         Files.createDirectories(path.toAbsolutePath().getParent());
         Files.deleteIfExists(path);
@@ -65,7 +64,7 @@ public final class NetworkNamespace {
         }
     }
 
-    /** Whether a file keeps a namespace alive, rather than being what is left of one. */
+    /** Whether a namespace is mounted on a file. */
     public static boolean isAt(Path path) {
         try {
             // All files of namespaces are on one device.
@@ -75,7 +74,7 @@ public final class NetworkNamespace {
         }
     }
 
-    /** Lets go of a namespace; it ends when no process is in it. It is no error when there is none. */
+    /** Unmounts a namespace, if it exists. The kernel frees it when its last process exits. */
     public static void delete(Path path) throws IOException {
         LinuxFiles.unmount(path, LinuxFiles.MNT_DETACH);
         try {

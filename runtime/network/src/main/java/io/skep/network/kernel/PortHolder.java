@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** Finds the process that has a port of this host, for people who wonder. */
+/** Finds the process that has bound a host port, for error messages. */
 public final class PortHolder {
     private static final Path PROCESSES = Path.of("/proc");
     private static final int LOCAL_ADDRESS = 1;
@@ -21,12 +21,12 @@ public final class PortHolder {
     private static final String IN_IPV6 = "0000000000000000FFFF0000";
 
     /** The answer for a port that this process has. */
-    static final String OWN = "a container or service of this node that publishes it";
+    static final String OWN = "a container or service on this node that publishes it";
 
     private PortHolder() {}
 
     /**
-     * Returns the program and its process, or nothing when it is not to be found.
+     * Returns the name and id of the process, if it can be found.
      *
      * @param protocol {@code tcp} or {@code udp}
      */

@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The ports of the host that containers have published. Each is held by a socket of the engine, so that no other
- * program takes it, and what another program has is not taken from it.
+ * Reserves the host ports that containers publish. The engine binds a socket to each, so that no other process can take
+ * the port, and so that it never takes over a port that is in use.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 public final class PortReservations {
     private static final Path EPHEMERAL = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
@@ -34,8 +34,8 @@ public final class PortReservations {
     }
 
     /**
-     * A port that is held until it is closed. Who connects is refused until it leads somewhere: a connection that began
-     * before would stand still, as the kernel decides with its first packet where it goes.
+     * A port that is reserved until it is closed. Connections are refused until it is forwarded: an earlier connection
+     * would hang, because the kernel decides on NAT at the first packet.
      */
     public final class Held implements Closeable {
         private final String protocol;
@@ -57,7 +57,7 @@ public final class PortReservations {
             return address;
         }
 
-        /** Called when the port leads somewhere, so that tools of the host show it as served. */
+        /** Called once the port is forwarded, so that tools such as ss show it as listening. */
         public void listen() throws IOException {
             synchronized (held) {
                 if (!listens && descriptor >= 0 && !protocol.equals("udp")) {
@@ -67,7 +67,7 @@ public final class PortReservations {
             }
         }
 
-        /** Gives away the socket, to one who serves it and will close it. */
+        /** Transfers ownership of the socket to the caller. */
         public int giveSocket() throws IOException {
             synchronized (held) {
                 listen();
@@ -90,7 +90,7 @@ public final class PortReservations {
         }
     }
 
-    /** The port is not to be had. */
+    /** The port is already in use. */
     public static final class PortTakenException extends IOException {
         private final boolean byEngine;
 
@@ -139,7 +139,7 @@ public final class PortReservations {
                 }
             }
             if (failure == null) {
-                throw new IOException("no port from " + first + " to " + last);
+                throw new IOException("empty port range " + first + "-" + last);
             }
             throw failure.byEngine()
                     ? failure
@@ -171,12 +171,12 @@ public final class PortReservations {
         }
     }
 
-    /** Returns who has a port, as the end of a sentence. */
+    /** Returns the process that uses a port, as the suffix of an error message. */
     private String holder(String protocol, List<InetAddress> addresses, int port) throws IOException {
         for (InetAddress address : addresses) {
             Optional<String> holder = host.run(() -> PortHolder.find(protocol, new InetSocketAddress(address, port)));
             if (holder.isPresent()) {
-                String own = port == NAMES_PORT ? "skepd itself, which answers for names (lan-domain), or " : "";
+                String own = port == NAMES_PORT ? "skepd's LAN DNS server (lan-domain), or " : "";
                 return " by " + (holder.get().equals(PortHolder.OWN) ? own : "") + holder.get();
             }
         }

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 
-/** Runs small programs of the system in a network namespace. */
+/** Runs short-lived commands, such as nft, in a network namespace. */
 public final class Programs {
     private static final int WRITERS_MAX = 256;
     private static final long WRITER_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -34,7 +34,7 @@ public final class Programs {
         }
     }
 
-    /** Feeds a program, waits for its end and returns what it said; fails when it does. */
+    /** Runs a command with the given input and returns its output; fails if its exit status is not 0. */
     public static String run(NetworkNamespace namespace, String input, String... command) throws IOException {
         // A program belongs to the namespace of the thread that starts it.
         Process process = namespace.run(
@@ -55,7 +55,7 @@ public final class Programs {
             throw new IOException(command[0] + " was interrupted", e);
         }
         if (status != 0) {
-            throw new IOException(command[0] + " refuses the rules: " + said.strip());
+            throw new IOException(command[0] + " failed: " + said.strip());
         }
         return said;
     }

@@ -8,7 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The TCP connections that others have with what listens in a namespace. */
+/** Detects open TCP connections to the listening sockets of a network namespace. */
 public final class ServedConnections {
     private static final List<Path> TABLES =
             List.of(Path.of("/proc/thread-self/net/tcp"), Path.of("/proc/thread-self/net/tcp6"));
@@ -19,7 +19,7 @@ public final class ServedConnections {
 
     private ServedConnections() {}
 
-    /** Whether there is one on which something may still be sent. */
+    /** Whether any inbound connection can still carry data. */
     public static boolean areOpen(NetworkNamespace namespace) throws IOException {
         return areOpen(namespace.run(() -> {
             List<String> lines = new ArrayList<>();

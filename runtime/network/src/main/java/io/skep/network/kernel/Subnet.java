@@ -7,15 +7,15 @@ import java.net.UnknownHostException;
 import java.util.Arrays;
 
 /**
- * An address and how many of its leading bits name the network it is in. As a network the other bits are zero.
+ * An IP address with a prefix length (CIDR). It denotes a network if the host bits are zero.
  *
  * @param address IPv4 or IPv6
- * @param length in bits
+ * @param length prefix length in bits
  */
 public record Subnet(InetAddress address, int length) {
     public Subnet {
         if (length < 0 || length > 8 * address.getAddress().length) {
-            throw new IllegalArgumentException("no prefix of " + address.getHostAddress() + " has " + length + " bits");
+            throw new IllegalArgumentException("invalid prefix length " + length + " for " + address.getHostAddress());
         }
     }
 
@@ -76,7 +76,7 @@ public record Subnet(InetAddress address, int length) {
         return BigInteger.ONE.shiftLeft(8 * address.getAddress().length - length);
     }
 
-    /** Returns the address that many places after the first one of this network. */
+    /** Returns the address at an offset from the network address. */
     public InetAddress at(BigInteger place) {
         byte[] first = network().address.getAddress();
         byte[] sum = new BigInteger(1, first).add(place).toByteArray();
@@ -102,7 +102,7 @@ public record Subnet(InetAddress address, int length) {
         }
     }
 
-    /** Returns the shortest usual text of an address. */
+    /** Returns the canonical short form of an address. */
     public static String text(InetAddress address) {
         byte[] bytes = address.getAddress();
         if (bytes.length == 4) {

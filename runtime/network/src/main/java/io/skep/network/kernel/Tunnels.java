@@ -14,8 +14,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * The links by which a network goes on at other hosts (VXLAN), and what the kernel is told of the addresses there. No
- * host floods: an address of which a link was told nothing cannot be reached by it.
+ * Creates the VXLAN interfaces of overlay networks and manages their neighbor and FDB entries. There is no flooding, so
+ * an address without entries is unreachable.
  */
 public final class Tunnels {
     static final int VXLAN_ID = 1;
@@ -38,20 +38,20 @@ public final class Tunnels {
     private Tunnels() {}
 
     /**
-     * A place in a network at another host.
+     * An overlay endpoint on another host.
      *
-     * @param hardware such as 02:42:0a:00:01:03
-     * @param end the host, as packets between hosts are addressed
+     * @param hardware MAC address, such as 02:42:0a:00:01:03
+     * @param end data path address of the host (VTEP)
      */
     public record Peer(InetAddress address, String hardware, InetAddress end) {}
 
     /**
-     * Makes a link to other hosts as a port of a bridge; it is up.
+     * Creates a VXLAN interface that is up and attached to a bridge.
      *
-     * @param host whose packets travel between hosts
-     * @param inside where the link and the bridge are
-     * @param six whether hosts reach each other by IPv6
-     * @param encrypted whether it sends from the UDP ports that {@link Ipsec} never lets out in the clear
+     * @param host namespace of the underlay network
+     * @param inside namespace of the interface and the bridge
+     * @param six whether the underlay network is IPv6
+     * @param encrypted whether it uses the UDP source ports for which {@link Ipsec} requires encryption
      */
     public static void add(
             NetworkNamespace host,
@@ -90,7 +90,7 @@ public final class Tunnels {
                     useEncryptedSourcePorts(message);
                 }
                 message.end(data).end(info);
-                netlink.change(message, "make the link " + name + " to other hosts (VXLAN " + identifier + ")");
+                netlink.change(message, "create VXLAN interface " + name + " (VNI " + identifier + ")");
             } finally {
                 LinuxFiles.close(descriptor);
             }
@@ -108,26 +108,26 @@ public final class Tunnels {
                         .array());
     }
 
-    /** Tells a link where an address is; what it was told before of the same address is replaced. */
+    /** Adds or replaces the FDB and neighbor entries of a peer. */
     public static void put(Netlink netlink, int link, Peer peer) throws IOException {
         byte[] hardware = bytes(peer.hardware());
         netlink.change(
                 neighbour(NEW_NEIGHBOUR, Netlink.CREATE | REPLACE, Netlink.AF_BRIDGE, link, OF_LINK_ITSELF)
                         .attribute(NEIGHBOUR_HARDWARE, hardware)
                         .attribute(NEIGHBOUR_ADDRESS, peer.end().getAddress()),
-                "send packets for " + peer.hardware() + " to " + Subnet.text(peer.end()));
+                "add FDB entry " + peer.hardware() + " via " + Subnet.text(peer.end()));
         byte[] address = peer.address().getAddress();
         netlink.change(
                 neighbour(NEW_NEIGHBOUR, Netlink.CREATE | REPLACE, Netlink.family(address), link, 0)
                         .attribute(NEIGHBOUR_ADDRESS, address)
                         .attribute(NEIGHBOUR_HARDWARE, hardware),
-                "take note of " + Subnet.text(peer.address()));
+                "add neighbor entry " + Subnet.text(peer.address()));
     }
 
     /**
-     * Lets a link forget an address; it is no error when it knew none.
+     * Deletes the entries of a peer, if they exist.
      *
-     * @param last whether no other address is left with the same hardware address
+     * @param last whether no other address has the same MAC address
      */
     public static void remove(Netlink netlink, int link, Peer peer, boolean last) throws IOException {
         byte[] address = peer.address().getAddress();
@@ -151,7 +151,7 @@ public final class Tunnels {
 
     private static void forget(Netlink netlink, NetlinkMessage message) throws IOException {
         try {
-            netlink.change(message, "forget a neighbour");
+            netlink.change(message, "delete neighbor or FDB entry");
         } catch (LinuxException e) {
             if (e.number() != LinuxException.ENOENT && e.number() != LinuxException.ENODEV) {
                 throw e;
@@ -166,16 +166,16 @@ public final class Tunnels {
                 .bytes(PERMANENT, 0, neighbourFlags, 0);
     }
 
-    /** Returns all that a link was told. */
+    /** Returns the peers that have neighbor and FDB entries. */
     public static Set<Peer> peers(Netlink netlink, int link) throws IOException {
         return known(netlink, link).peers();
     }
 
     /**
-     * What a link was told.
+     * The permanent entries of a VXLAN interface.
      *
-     * @param ends the hosts, by the hardware addresses that are behind them
-     * @param addresses hardware addresses, by the addresses that have them
+     * @param ends FDB entries: the VTEP of each MAC address
+     * @param addresses neighbor entries: the MAC address of each IP address
      */
     record Known(Map<String, InetAddress> ends, Map<InetAddress, String> addresses) {
         Set<Peer> peers() {
@@ -226,7 +226,7 @@ public final class Tunnels {
         return new Known(ends, addresses);
     }
 
-    /** Names the addresses of other hosts that a link was told otherwise, or not at all. */
+    /** Reports missing, wrong and stale peer entries. */
     public static void compare(Differences differences, String where, Netlink netlink, int link, Set<Peer> wanted)
             throws IOException {
         Known known = known(netlink, link);
@@ -237,23 +237,21 @@ public final class Tunnels {
                     || !peer.end().equals(known.ends().get(peer.hardware()))) {
                 differences.add(
                         where,
-                        Subnet.text(peer.address()) + " cannot be reached: the kernel does not know that it is at node "
+                        Subnet.text(peer.address()) + " is unreachable: no neighbor or FDB entry points to node "
                                 + Subnet.text(peer.end()),
                         Differences.RESTART_ENGINE);
             }
             ends.remove(peer.hardware());
         }
-        addresses.forEach((address, hardware) -> differences.add(
-                where,
-                "the kernel still looks for " + Subnet.text(address) + " at another node, where nobody has it",
-                Differences.RESTART_ENGINE));
+        addresses.forEach((address, hardware) ->
+                differences.add(where, "stale neighbor entry for " + Subnet.text(address), Differences.RESTART_ENGINE));
         ends.forEach((hardware, end) -> differences.add(
                 where,
-                "the kernel still looks for " + hardware + " at node " + Subnet.text(end) + ", where nobody has it",
+                "stale FDB entry for " + hardware + " via node " + Subnet.text(end),
                 Differences.RESTART_ENGINE));
     }
 
-    /** Adds the way to another subnet of the same network. */
+    /** Adds or replaces a route via a gateway. */
     public static void addRoute(Netlink netlink, Subnet destination, InetAddress gateway, int link) throws IOException {
         byte[] bytes = destination.network().address().getAddress();
         netlink.change(
@@ -271,7 +269,7 @@ public final class Tunnels {
                         .attribute(Netlink.ROUTE_DESTINATION, bytes)
                         .attribute(Netlink.ROUTE_GATEWAY, gateway.getAddress())
                         .attribute(Netlink.ROUTE_LINK, link),
-                "add the route to " + destination);
+                "add route to " + destination);
     }
 
     static byte[] bytes(String hardware) {

@@ -1,4 +1,4 @@
-/** What the kernel does for networks: namespaces, links, addresses, routes, the packet filter, ports. */
+/** Kernel networking: namespaces, interfaces, addresses, routes, nftables, IPsec and ports. */
 @NullMarked
 package io.skep.network.kernel;
 

@@ -16,9 +16,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Asks the name server of a container as its programs do, for what is known there.
+ * Queries a container's embedded DNS server from inside its network namespace.
  *
- * <p>Threads: one.
+ * <p>Not thread-safe.
  */
 public final class DnsClient implements AutoCloseable {
     private static final InetSocketAddress SERVER = new InetSocketAddress(Subnet.address("127.0.0.11"), 53);
@@ -39,8 +39,8 @@ public final class DnsClient implements AutoCloseable {
     /**
      * Returns the IPv4 addresses of a name.
      *
-     * @return nothing when they are too many for one packet
-     * @throws SocketTimeoutException when nobody answers
+     * @return empty if the response is truncated
+     * @throws SocketTimeoutException if the server does not respond
      */
     public Optional<Set<InetAddress>> addresses(String name) throws IOException {
         for (int tried = 1; ; tried++) {

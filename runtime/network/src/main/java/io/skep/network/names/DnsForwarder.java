@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks other name servers, one after the other, until one answers. Threads: any; each waits for its answer. */
+/** Forwards a query to upstream DNS servers in order, until one responds. Thread-safe; each call blocks. */
 final class DnsForwarder {
     private static final Logger LOG = LoggerFactory.getLogger(DnsForwarder.class);
     private static final int PORT = 53;
@@ -27,9 +27,9 @@ final class DnsForwarder {
     private final SecureRandom random = new SecureRandom();
 
     /**
-     * A name server.
+     * An upstream DNS server.
      *
-     * @param namespace from which it is reached
+     * @param namespace the namespace that queries are sent from
      */
     record Server(InetSocketAddress address, NetworkNamespace namespace) {
         static Server of(InetAddress address, NetworkNamespace namespace) {
@@ -37,7 +37,7 @@ final class DnsForwarder {
         }
     }
 
-    /** Returns the first answer that is one, or that there is none. */
+    /** Returns the first response that is neither SERVFAIL nor REFUSED, or else SERVFAIL. */
     byte[] ask(List<Server> servers, DnsQuestion question, boolean datagram) {
         for (Server server : servers) {
             try {
@@ -47,13 +47,13 @@ final class DnsForwarder {
                     return answer;
                 }
             } catch (IOException e) {
-                LOG.debug("the name server {} does not answer: {}", server.address(), e.getMessage());
+                LOG.debug("dns: failed to query upstream server {}: {}", server.address(), e.getMessage());
             }
         }
         return question.code(DnsQuestion.SERVER_FAILURE);
     }
 
-    /** Asks from a port and with a number that nobody can guess. */
+    /** Uses a random source port and query id. */
     private byte[] askByDatagram(Server server, DnsQuestion question) throws IOException {
         byte[] message = renumbered(question);
         DatagramChannel opened = server.namespace().run(() -> DatagramChannel.open(family(server)));
@@ -70,7 +70,7 @@ final class DnsForwarder {
                     return question.numbered(answer);
                 }
             }
-            throw new IOException("no answer in time");
+            throw new IOException("query timed out");
         }
     }
 
@@ -86,7 +86,7 @@ final class DnsForwarder {
             byte[] answer = new byte[in.readUnsignedShort()];
             in.readFully(answer);
             if (!answers(answer, message)) {
-                throw new IOException("the answer is to another question");
+                throw new IOException("response does not match the query");
             }
             return question.numbered(answer);
         }

@@ -20,12 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes questions from a socket for datagrams and one for connections, and sends the answers back.
+ * Serves DNS queries on a UDP and a TCP socket.
  *
- * <p>Threads: virtual ones, one for each socket, question that is asked further, and connection.
+ * <p>Each socket, forwarded query and connection has a virtual thread.
  *
- * <p>Bounds: {@link #FORWARDS_MAX} questions are asked further at a time, {@link #CONNECTIONS_MAX} connections are
- * open; what is more is not answered, and a client asks again.
+ * <p>At most {@link #FORWARDS_MAX} queries are forwarded at a time, and at most {@link #CONNECTIONS_MAX} connections
+ * are open. Excess queries and connections are dropped, and the client retries.
  */
 final class DnsListener implements AutoCloseable {
     static final int CONNECTIONS_MAX = 32;
@@ -36,15 +36,15 @@ final class DnsListener implements AutoCloseable {
     private static final int CONNECTION_TIMEOUT_MILLIS = 10_000;
     private static final Duration FAILURE_PAUSE = Duration.ofMillis(100);
 
-    /** Who answers. Called by several threads. */
+    /** Produces the responses. Called concurrently. */
     interface Answers {
         /** Whether a client is answered at all. */
         boolean isFor(InetAddress client);
 
-        /** Returns the answer to what is known here, or null when others must be asked. */
+        /** Returns the response for a local name, or null if the query must be forwarded. */
         byte @Nullable [] known(DnsQuestion question, boolean datagram);
 
-        /** Asks others, which may take some seconds. */
+        /** Forwards a query upstream, which may take several seconds. */
         byte[] ask(DnsQuestion question, InetAddress client, boolean datagram);
     }
 
@@ -103,12 +103,12 @@ final class DnsListener implements AutoCloseable {
         }
     }
 
-    /** A client whose rules or full buffers stop one answer asks again. */
+    /** Failures are ignored: the client retries. */
     private void send(byte[] answer, InetSocketAddress client) {
         try {
             datagrams.send(ByteBuffer.wrap(answer), client);
         } catch (IOException e) {
-            LOG.debug("the answer to a question for a name is not sent: {}", e.getMessage());
+            LOG.debug("dns: failed to send response: {}", e.getMessage());
         }
     }
 
@@ -121,7 +121,7 @@ final class DnsListener implements AutoCloseable {
         if (closed || !socket.isOpen()) {
             return false;
         }
-        LOG.warn("A name server goes on after a failure: {}", failure.getMessage());
+        LOG.warn("dns: continuing after a socket error: {}", failure.getMessage());
         try {
             Thread.sleep(FAILURE_PAUSE);
             return true;
@@ -144,7 +144,7 @@ final class DnsListener implements AutoCloseable {
                         client.socket().setSoTimeout(CONNECTION_TIMEOUT_MILLIS);
                         serve(client, address);
                     } catch (IOException e) {
-                        LOG.debug("a connection to a name server ends: {}", e.getMessage());
+                        LOG.debug("dns: connection closed: {}", e.getMessage());
                     } finally {
                         connected.release();
                     }
@@ -163,8 +163,7 @@ final class DnsListener implements AutoCloseable {
         while (true) {
             byte[] message = new byte[in.readUnsignedShort()];
             in.readFully(message);
-            DnsQuestion question =
-                    DnsQuestion.parse(message).orElseThrow(() -> new IOException("what it says is no question"));
+            DnsQuestion question = DnsQuestion.parse(message).orElseThrow(() -> new IOException("invalid DNS query"));
             byte[] known = answers.known(question, false);
             byte[] answer = known == null ? answers.ask(question, address, false) : known;
             byte[] framed = new byte[answer.length + 2];

@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The question of a DNS message (RFC 1035), and the answers to it that are known here. A message that is more than one
- * plain question is none of these: it is for others to answer.
+ * Parses the question section of a DNS query (RFC 1035) and builds responses to it. Only standard queries with exactly
+ * one question are supported.
  */
 final class DnsQuestion {
     static final int TYPE_A = 1;
@@ -41,8 +41,8 @@ final class DnsQuestion {
     private final int bytesMax;
 
     /**
-     * @param end where the question ends in the message
-     * @param bytesMax how long an answer may be that is one datagram
+     * @param end offset of the end of the question in the message
+     * @param bytesMax maximum size of a UDP response
      */
     private DnsQuestion(byte[] message, String name, int type, int end, int bytesMax) {
         this.message = message;
@@ -56,7 +56,7 @@ final class DnsQuestion {
         return message.clone();
     }
 
-    /** Returns what is asked for, in lower case and without the last dot. */
+    /** Returns the queried name, in lower case and without the trailing dot. */
     String name() {
         return name;
     }
@@ -65,12 +65,12 @@ final class DnsQuestion {
         return type;
     }
 
-    /** Returns all that is asked, without the number of the message. */
+    /** Returns the whole query without its id. */
     String key() {
         return HexFormat.of().formatHex(message, 2, message.length);
     }
 
-    /** Reads a message; nothing when it is no plain question. */
+    /** Parses a message; empty unless it is a standard query with one question. */
     static Optional<DnsQuestion> parse(byte[] message) {
         if (message.length < HEADER_BYTES + 5 || (message[2] & 0xf8) != 0 || number(message, 4) != 1) {
             return Optional.empty();
@@ -113,7 +113,7 @@ final class DnsQuestion {
         return (bytes[at] & 0xff) << 8 | (bytes[at + 1] & 0xff);
     }
 
-    /** Returns the address that is asked for by its name below in-addr.arpa or ip6.arpa. */
+    /** Returns the address of a reverse lookup under in-addr.arpa or ip6.arpa. */
     Optional<InetAddress> reverse() {
         List<String> labels = Arrays.asList(name.split("\\.", -1)).reversed();
         try {
@@ -130,7 +130,7 @@ final class DnsQuestion {
         }
     }
 
-    /** Returns the answer with these addresses; those of another kind than was asked for are left out. */
+    /** Builds a response with those of the addresses that match the query type. */
     byte[] addresses(List<InetAddress> addresses, int ttlSeconds, boolean datagram) {
         int bytes = type == TYPE_A ? 4 : 16;
         List<byte[]> values = addresses.stream()
@@ -140,7 +140,7 @@ final class DnsQuestion {
         return answer(values, ttlSeconds, datagram);
     }
 
-    /** Returns the answer with a name. */
+    /** Builds a PTR response. */
     byte[] pointer(String target, int ttlSeconds, boolean datagram) {
         return answer(List.of(encoded(target)), ttlSeconds, datagram);
     }
@@ -178,7 +178,7 @@ final class DnsQuestion {
         return out.toByteArray();
     }
 
-    /** Returns an answer that only says how it went. */
+    /** Builds a response with only a response code. */
     byte[] code(int code) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(header(code, false, 0));
@@ -187,10 +187,10 @@ final class DnsQuestion {
     }
 
     /**
-     * Returns the answer that there is nothing, and for how long that may be believed (RFC 2308).
+     * Builds a negative response with an SOA record that limits its caching (RFC 2308).
      *
-     * @param code whether there is no such name, or nothing of this type
-     * @param domain whose server says so
+     * @param code NXDOMAIN, or NOERROR if the name has no record of this type
+     * @param domain the authoritative zone
      */
     byte[] nothing(int code, String domain, int ttlSeconds) {
         ByteArrayOutputStream value = new ByteArrayOutputStream();
@@ -215,7 +215,7 @@ final class DnsQuestion {
         return out.toByteArray();
     }
 
-    /** Gives an answer that was asked for with another number the one of this question. */
+    /** Sets the id of an upstream response to that of this query. */
     byte[] numbered(byte[] answer) {
         answer[0] = message[0];
         answer[1] = message[1];

@@ -20,18 +20,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The name server that a container sees at 127.0.0.11: it knows the containers of the networks it shares, and asks the
- * name servers of the host for everything else.
+ * The embedded DNS server of a container, at 127.0.0.11. It resolves the containers on shared networks and forwards all
+ * other queries to the host's DNS servers.
  *
- * <p>Its sockets are in the container's network namespace and have any free ports, to which rules in the namespace send
- * what is meant for port 53: so the container may have a name server of its own at all addresses.
+ * <p>It listens on ephemeral ports in the container's network namespace, and DNAT rules redirect port 53 to them. The
+ * container can therefore run its own DNS server on the wildcard address.
  */
 public final class DnsServer implements AutoCloseable {
     private static final InetAddress ADDRESS = Subnet.address("127.0.0.11");
     private static final int UPSTREAMS_MAX = 3;
     private static final int TTL_SECONDS = 600;
 
-    /** What is known here. Called by several threads. */
+    /** Resolves local names. Called concurrently. */
     public interface Names {
         /** Returns the addresses of a name, or nothing when it is not known. */
         Optional<List<InetAddress>> addresses(String name);
@@ -41,9 +41,9 @@ public final class DnsServer implements AutoCloseable {
     }
 
     /**
-     * Who is asked for the rest.
+     * An upstream DNS server.
      *
-     * @param namespace from which it is reached
+     * @param namespace the namespace that queries are sent from
      */
     public record Upstream(InetAddress address, NetworkNamespace namespace) {}
 
@@ -54,7 +54,7 @@ public final class DnsServer implements AutoCloseable {
      * Starts a server.
      *
      * @param upstreams called for each query that is forwarded
-     * @param singleLabelsEndHere whether a name without a dot that is not known here is asked of nobody else
+     * @param singleLabelsEndHere whether unknown single-label names are not forwarded
      * @param executor virtual threads
      */
     public DnsServer(

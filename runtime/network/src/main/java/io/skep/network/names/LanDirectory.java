@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What machines on the LAN find in the cluster by name: its nodes, and its services at the nodes where their published
- * ports are open.
+ * The DNS records that the cluster serves to the LAN. A node resolves to its addresses, and a service to the nodes on
+ * which its published ports are open.
  *
- * <p>When several want one name, it is that of a node; if there is none, that of the service that has it as a name of
- * its own, or is called so; and last that of the only service which is called so within its stack.
+ * <p>If names conflict, a node wins. Next comes a service with that alias, then one with that full name, and last the
+ * only service that has the name within its stack.
  */
 public final class LanDirectory {
     /** As many fit in every datagram; whoever tries more than that waits long. */
@@ -30,11 +30,11 @@ public final class LanDirectory {
     private final Set<InetAddress> servers = new LinkedHashSet<>();
 
     /**
-     * A node.
+     * A cluster node.
      *
-     * @param ready whether it runs
-     * @param publishesPorts whether ports that services publish everywhere are open there
-     * @param answersNames whether it has a name server as this one
+     * @param ready whether it is up
+     * @param publishesPorts whether ingress ports are open on it
+     * @param answersNames whether it runs a LAN DNS server too
      */
     public record Node(
             String name, List<InetAddress> addresses, boolean ready, boolean publishesPorts, boolean answersNames) {
@@ -46,10 +46,10 @@ public final class LanDirectory {
     /**
      * A service.
      *
-     * @param name as it was made, with that of its stack before it
-     * @param stack or empty
-     * @param ownNames that its label gives it; {@code *} for all that nobody else has
-     * @param nodes where it is to be found, or nothing when that is any node that publishes ports
+     * @param name the full name, including the stack prefix
+     * @param stack its stack, or empty
+     * @param ownNames aliases from its label; {@code *} matches all otherwise unknown names
+     * @param nodes the nodes that serve it; empty for every node that publishes ports
      */
     public record Service(String name, String stack, List<String> ownNames, Optional<List<Node>> nodes) {
         public Service {
@@ -124,10 +124,10 @@ public final class LanDirectory {
     }
 
     /**
-     * Returns the addresses of a name below the domain, or nothing when it is not known.
+     * Returns the addresses of a name within the domain; empty if it is unknown.
      *
-     * @param any whether a service may answer that is there for all names
-     * @param bytes how long an address is that is asked for
+     * @param any whether wildcard names match
+     * @param bytes length of the requested addresses: 4 or 16
      */
     Optional<List<InetAddress>> addresses(String name, boolean any, int bytes) {
         Set<InetAddress> found = addresses.get(key(name));
@@ -153,7 +153,7 @@ public final class LanDirectory {
         return Optional.ofNullable(names.get(address));
     }
 
-    /** Whether a node of the cluster answers for names at an address. */
+    /** Whether a cluster node serves DNS at an address. */
     boolean isServer(InetAddress address) {
         return servers.contains(address);
     }

@@ -29,17 +29,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The name server for the machines around a cluster: it knows nodes and services by their names below one domain, and
- * asks the name servers of this host for everything else.
+ * The DNS server for hosts on the cluster's LAN. It resolves nodes and services under one domain and forwards all other
+ * queries to this host's DNS servers.
  *
- * <p>It listens at the addresses of the node alone, so that resolvers at a loopback or a bridge of virtual machines are
- * not in its way, nor it in theirs. Where somebody has the port already, the log says who, and it is tried again.
+ * <p>It listens only on the node's own addresses, so it does not conflict with resolvers on loopback or on a VM bridge.
+ * If the port is in use, it logs the process that has it and retries.
  *
- * <p>Questions go round in no circle: neither this server nor one of its kind on another node is asked for the rest,
- * what a server asks while it is itself asked for that is refused, and a question that is on its way already is not
- * asked a second time.
+ * <p>Three rules prevent forwarding loops. It never forwards to itself or to the LAN DNS server of another node. It
+ * refuses a query that comes back from an upstream server while that query is in flight. And identical concurrent
+ * queries are forwarded only once.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 public final class LanNameServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LanNameServer.class);
@@ -76,11 +76,11 @@ public final class LanNameServer implements AutoCloseable {
     private boolean closed;
 
     /**
-     * Answers nobody yet.
+     * Creates a server that does not listen yet.
      *
-     * @param domain below which names are known, in lower case
-     * @param clients who is answered besides the machines of private networks
-     * @param resolvers who knows all other names; asked for again at each question
+     * @param domain the served domain, in lower case
+     * @param clients allowed client subnets, in addition to private networks
+     * @param resolvers supplies the upstream servers for each query
      * @param executor virtual threads
      */
     public LanNameServer(
@@ -109,7 +109,7 @@ public final class LanNameServer implements AutoCloseable {
         this.port = port;
     }
 
-    /** Takes note of what is to be found from now on. */
+    /** Replaces the served records. */
     public void tell(LanDirectory next) {
         directory = next;
     }
@@ -132,14 +132,11 @@ public final class LanNameServer implements AutoCloseable {
             try {
                 listeners.put(address, open(address));
                 obstacles.remove(address);
-                LOG.info("answers for names below {} at {}", domain, Subnet.text(address));
+                LOG.info("lan dns: serving domain {} on {}", domain, Subnet.text(address));
             } catch (IOException e) {
                 String obstacle = String.valueOf(e.getMessage());
                 if (!obstacle.equals(obstacles.put(address, obstacle))) {
-                    LOG.warn(
-                            "The name server for the LAN cannot answer at {}: {}. It is tried again.",
-                            Subnet.text(address),
-                            obstacle);
+                    LOG.warn("lan dns: failed to listen on {}, will retry: {}", Subnet.text(address), obstacle);
                 }
             }
         }
@@ -180,8 +177,8 @@ public final class LanNameServer implements AutoCloseable {
             var _ = binding.bind();
         } catch (BindException e) {
             throw new IOException(
-                    "port " + place.getPort() + "/" + protocol + " is taken by "
-                            + PortHolder.find(protocol, place).orElse("another program"),
+                    "port " + place.getPort() + "/" + protocol + " is in use by "
+                            + PortHolder.find(protocol, place).orElse("another process"),
                     e);
         }
     }
@@ -198,7 +195,7 @@ public final class LanNameServer implements AutoCloseable {
                                             .contains(client));
             if (!known && warned.compareAndSet(false, true)) {
                 LOG.warn(
-                        "{} asks for names and gets no answer, as it is in no private network; lan-clients can allow it.",
+                        "lan dns: ignoring queries from {}, which is not on a private network; allow it with lan-clients",
                         Subnet.text(client));
             }
             return known;
@@ -261,7 +258,7 @@ public final class LanNameServer implements AutoCloseable {
         return underway.keySet().stream().anyMatch(each -> each.startsWith(subject(question)));
     }
 
-    /** Asks others, unless the same is being asked already: then that answer is waited for. */
+    /** Forwards a query, or waits for the response to an identical one in flight. */
     private byte[] once(DnsQuestion question, List<DnsForwarder.Server> others, boolean datagram) {
         String key = subject(question) + question.key() + datagram;
         CompletableFuture<byte[]> mine = new CompletableFuture<>();
@@ -303,7 +300,7 @@ public final class LanNameServer implements AutoCloseable {
         try {
             listener.close();
         } catch (IOException e) {
-            LOG.debug("a name server is not closed: {}", e.getMessage());
+            LOG.debug("lan dns: failed to close listener: {}", e.getMessage());
         }
     }
 

@@ -1,4 +1,4 @@
-/** The name server of containers. */
+/** DNS servers: the embedded server of each container, and the server for the LAN. */
 @NullMarked
 package io.skep.network.names;
 

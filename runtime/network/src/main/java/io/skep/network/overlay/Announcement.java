@@ -9,16 +9,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What others shall know of a container in an overlay network while it can be used.
+ * The service discovery data that a node gossips for a container on an overlay network while it is available.
  *
- * @param name of the container
- * @param names more that lead to it alone
- * @param serviceName empty for a container that is not a task
- * @param serviceId empty for a container that is not a task
- * @param serviceNames more that lead to the service
- * @param virtualAddress of the service in this network, or null when its names lead to the tasks themselves
- * @param ports that are published on every node; only in the ingress network
- * @param outside the container's address at the bridge to the outside; only in the ingress network
+ * @param name container name
+ * @param names aliases of this container alone
+ * @param serviceName empty for a standalone container
+ * @param serviceId empty for a standalone container
+ * @param serviceNames aliases of the service
+ * @param virtualAddress the service's virtual IP on this network, or null for DNS round robin
+ * @param ports ingress ports; only on the ingress network
+ * @param outside the container's address on the gateway bridge; only on the ingress network
  */
 public record Announcement(
         String name,
@@ -38,7 +38,7 @@ public record Announcement(
         ports = List.copyOf(ports);
     }
 
-    /** What is known of a container that is not a task. */
+    /** Returns the announcement of a standalone container. */
     public static Announcement ofContainer(String name, Set<String> names) {
         return new Announcement(name, names, "", "", Set.of(), null, List.of(), null);
     }

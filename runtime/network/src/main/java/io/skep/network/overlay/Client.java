@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A container of this node as {@link ServiceNetwork} has to know it. Guarded by its owner. */
+/** A local container on overlay networks, with the state that {@link ServiceNetwork} needs. Guarded by its owner. */
 final class Client {
     final NetworkNamespace namespace;
     final Set<String> networks = new HashSet<>();

@@ -45,15 +45,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The overlay networks of a cluster on this node. It hears from managers which place the node has, from the engine
- * which containers are in which network, and from other nodes where theirs are; and it tells the kernel, other nodes,
- * name servers and {@link ServiceNetwork} what follows from that.
+ * Manages the cluster's overlay networks on this node. Its inputs are the node's network configuration from the
+ * managers, local endpoints from the engine, and remote endpoints from gossip. From these it updates the kernel,
+ * gossip, DNS records and {@link ServiceNetwork}.
  *
- * <p>A network is on this node from its first container to its last; the one for published ports always. What a killed
- * process left works on: the next one {@linkplain #adopt adopts} the containers that run, and replaces the rest when
- * other nodes have had the time to tell what they know.
+ * <p>A network exists on this node while it has local containers; the ingress network always does. The kernel state of
+ * a killed daemon keeps working: the next one {@linkplain #adopt adopts} the running containers, and replaces the rest
+ * once gossip has had time to converge.
  *
- * <p>Threads: any. What is known is under one lock, which is held for as long as the kernel takes for a few links.
+ * <p>Thread-safe. One lock guards all state, and is held while the kernel creates a few interfaces.
  */
 public final class ClusterNetworks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNetworks.class);
@@ -88,13 +88,13 @@ public final class ClusterNetworks implements AutoCloseable {
     private static final String THIS_NODE = "";
 
     /**
-     * That a container gets nothing new.
+     * An endpoint withdrawal that some nodes have not acknowledged yet.
      *
-     * @param nodes that may still send it something
+     * @param nodes the nodes that may still send it new connections
      */
     private record Farewell(Set<String> nodes, CompletableFuture<Void> done) {}
 
-    /** Makes what tells other nodes of this one. */
+    /** Starts this node's gossip. */
     public interface GossipOpener {
         Gossip open(ClusterPlace place, Gossip.Listener listener) throws IOException;
     }
@@ -134,11 +134,11 @@ public final class ClusterNetworks implements AutoCloseable {
     private final Map<String, Farewell> farewells = new HashMap<>();
 
     /**
-     * Takes part in no cluster until it is told its {@link #place}.
+     * Stays inactive until {@link #place(ClusterPlace)} is called.
      *
-     * @param folder for namespaces; ends with the machine
-     * @param mark of the engine, for links
-     * @param echo tells which other hosts answer; closed with this
+     * @param folder runtime directory for namespaces, cleared at reboot
+     * @param mark the engine's interface alias
+     * @param echo pings other hosts; closed with this
      */
     public ClusterNetworks(
             NetworkNamespace host, Path folder, String mark, ServiceNetwork services, GossipOpener opener, Echo echo)
@@ -161,9 +161,7 @@ public final class ClusterNetworks implements AutoCloseable {
 
     // ---- the node's place in the cluster
 
-    /**
-     * Takes note of this node's place, which replaces the one before. Its addresses may change while containers run.
-     */
+    /** Replaces the node's network configuration. Its addresses may change while containers run. */
     public synchronized void place(ClusterPlace next) throws IOException {
         ClusterPlace before = place;
         place = next;
@@ -188,7 +186,7 @@ public final class ClusterNetworks implements AutoCloseable {
                     begin(joined);
                 }
             }
-            whenSettled("tell its containers of services", this::attachAdopted);
+            whenSettled("restore the virtual IP rules of running containers", this::attachAdopted);
         } else if (before != null && !before.dataAddress().equals(next.dataAddress())) {
             networks.values().forEach(this::tellOf);
         }
@@ -208,7 +206,7 @@ public final class ClusterNetworks implements AutoCloseable {
         openEntrance();
     }
 
-    /** A new gossip does not report what ended before it began, so all that it does not confirm has to expire. */
+    /** A new gossip instance does not report earlier removals, so entries that it does not confirm must expire. */
     private void distrustAll() {
         for (JoinedNetwork joined : networks.values()) {
             joined.peers.replaceAll((_, told) -> told.unconfirmed());
@@ -252,7 +250,7 @@ public final class ClusterNetworks implements AutoCloseable {
         if (there && FilterComparison.hasTable(host, MESH_TABLE)) {
             // The mesh of the earlier process works on until other nodes have told what they know.
             entranceWaits = true;
-            whenSettled("publish ports", this::openWaitingEntrance);
+            whenSettled("start the routing mesh", this::openWaitingEntrance);
         }
     }
 
@@ -308,9 +306,7 @@ public final class ClusterNetworks implements AutoCloseable {
         }
     }
 
-    /**
-     * Takes the node out of all networks, as it is part of its cluster no longer; no container of theirs may be left.
-     */
+    /** Leaves all networks after the node has left its cluster. They must have no containers. */
     public synchronized void leaveCluster() throws IOException {
         if (place == null) {
             return;
@@ -357,7 +353,7 @@ public final class ClusterNetworks implements AutoCloseable {
         return place.dataPort() == 0 ? DATA_PORT_DEFAULT : place.dataPort();
     }
 
-    /** Makes the kernel's part of a network and tells others that it is here. */
+    /** Creates the kernel state of a network and joins it in gossip. */
     private OverlayLinks begin(JoinedNetwork joined) throws IOException {
         OverlayLinks links = joined.links;
         ClusterPlace now = require();
@@ -436,7 +432,7 @@ public final class ClusterNetworks implements AutoCloseable {
         synchronized (this) {
             if (place == null) {
                 throw new IOException(
-                        "network " + network.name() + " is one of a swarm, which this node is not part of");
+                        "network " + network.name() + " is a swarm network, but this node is not part of a swarm");
             }
             JoinedNetwork joined = networks.computeIfAbsent(network.id(), _ -> new JoinedNetwork(network));
             boolean done = false;
@@ -469,14 +465,14 @@ public final class ClusterNetworks implements AutoCloseable {
         }
     }
 
-    /** Lets a container have names, and know others by theirs, in a network that each node makes for itself. */
+    /** Adds a container to the cluster-wide DNS of a node-local network. */
     public synchronized void joinNames(OverlayNetwork network, Endpoint endpoint) {
         JoinedNetwork joined = networks.computeIfAbsent(network.id(), _ -> new JoinedNetwork(network));
         joined.endpoints.put(endpoint.id(), endpoint);
         tellOf(joined);
     }
 
-    /** Takes over the place of a container that runs, which an earlier process gave it. */
+    /** Adopts the endpoint of a running container from a previous process. */
     public synchronized void adopt(OverlayNetwork network, Endpoint endpoint, NetworkNamespace container)
             throws IOException {
         JoinedNetwork joined = networks.computeIfAbsent(network.id(), _ -> new JoinedNetwork(network));
@@ -487,7 +483,7 @@ public final class ClusterNetworks implements AutoCloseable {
         }
     }
 
-    /** Takes away what an earlier process left of networks that no container needs any more. */
+    /** Deletes the unused networks that a previous process left. */
     public synchronized void deleteOthers() throws IOException {
         Set<Path> kept = new HashSet<>();
         networks.values().forEach(each -> kept.add(file(each.network)));
@@ -500,7 +496,7 @@ public final class ClusterNetworks implements AutoCloseable {
         }
     }
 
-    /** Takes a container out of a network; it is no error when it is not in it. */
+    /** Detaches a container from a network, if it is attached. */
     public synchronized void leave(String networkId, String endpointId) throws IOException {
         JoinedNetwork joined = networks.get(networkId);
         Endpoint endpoint = joined == null ? null : joined.endpoints.remove(endpointId);
@@ -569,7 +565,7 @@ public final class ClusterNetworks implements AutoCloseable {
 
     // ---- names and services
 
-    /** Lets others know a container by its names, and lets its service lead to it. */
+    /** Adds a container to DNS and to the load balancing of its service, on all nodes. */
     public void announce(String networkId, String endpointId, Announcement announcement) throws IOException {
         String publishing = null;
         synchronized (this) {
@@ -612,10 +608,10 @@ public final class ClusterNetworks implements AutoCloseable {
     }
 
     /**
-     * Lets nobody find a container any more that is about to stop; what is connected with it stays so.
+     * Removes a stopping container from DNS and load balancing. Established connections continue.
      *
-     * @return done when no node sends it anything new, as far as they say: those of other engines never do, and get
-     *     {@link #MUTE_MILLIS}. Nothing when nobody could find it anyway
+     * @return completes when all nodes have acknowledged; Docker Engines never do, and get {@link #MUTE_MILLIS}. Empty
+     *     if the container was not announced
      */
     public synchronized Optional<CompletableFuture<Void>> withdraw(String networkId, String endpointId) {
         JoinedNetwork joined = networks.get(networkId);
@@ -653,7 +649,7 @@ public final class ClusterNetworks implements AutoCloseable {
                 .removeIf(each -> each.nodes().isEmpty() && each.done().complete(null));
     }
 
-    /** Whether others have connections with what a container serves. */
+    /** Whether a container has open inbound connections. */
     public boolean isServing(String container) throws IOException {
         Client client;
         synchronized (this) {
@@ -683,7 +679,7 @@ public final class ClusterNetworks implements AutoCloseable {
         }
     }
 
-    /** Returns the addresses of a name in lower case, none when nobody in the network has it. */
+    /** Resolves a lower-case name; empty if the network does not have it. */
     public synchronized List<InetAddress> addresses(String networkId, String name) {
         JoinedNetwork joined = networks.get(networkId);
         return joined == null ? List.of() : joined.names().addresses(name);
@@ -715,11 +711,11 @@ public final class ClusterNetworks implements AutoCloseable {
                     switch (entry.table()) {
                         case Gossip.PEERS -> take(joined, entry, PeerRecord.parseFrom(entry.value()));
                         case Gossip.ENDPOINTS -> take(joined, entry, EndpointRecord.parseFrom(entry.value()));
-                        default -> LOG.debug("nobody here knows the table {}", entry.table());
+                        default -> LOG.debug("overlay: ignoring unknown gossip table {}", entry.table());
                     }
                 } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
                     LOG.warn(
-                            "What node {} says of network {} cannot be read: {}",
+                            "overlay: ignoring invalid gossip entry from node {} for network {}: {}",
                             entry.owner(),
                             joined.network.name(),
                             e.getMessage());
@@ -816,10 +812,10 @@ public final class ClusterNetworks implements AutoCloseable {
     }
 
     /**
-     * Keeps what a node said whose daemon is gone: its containers run on and connections with them stand, while its
-     * host answers and until the next daemon had the time to tell.
+     * Keeps the entry of a node whose daemon is down. Its containers and their connections continue, so the entry stays
+     * while the host replies to pings and until a new daemon has had time to gossip it again.
      *
-     * @return whether that is so; containers of other engines end with these
+     * @return whether the entry is kept; the containers of a Docker Engine stop with it
      */
     private synchronized boolean orphan(Gossip.Entry entry) {
         JoinedNetwork joined = networks.get(entry.networkId());
@@ -872,7 +868,7 @@ public final class ClusterNetworks implements AutoCloseable {
                 .toList();
     }
 
-    /** Lets it be watched whether the hosts answer that have what containers here may connect to. */
+    /** Schedules an update of the pinged hosts: those with endpoints that local containers may connect to. */
     private void watchSoon() {
         if (!watchesSoon) {
             watchesSoon = true;
@@ -897,10 +893,10 @@ public final class ClusterNetworks implements AutoCloseable {
     private synchronized void takeSilent() {
         Set<InetAddress> silent = hosts.silent();
         if (silent.isEmpty()) {
-            LOG.info("All hosts with containers of the swarm's networks answer again, or are known to be gone.");
+            LOG.info("overlay: all hosts with remote endpoints are reachable again or have left");
         } else {
             String hosts = silent.stream().map(Subnet::text).sorted().collect(Collectors.joining(", "));
-            LOG.info("No answer from {}: containers there get no new connections.", hosts);
+            LOG.info("overlay: no ping reply from {}; sending no new connections to containers there", hosts);
         }
         known.silent(silent, networks.values());
         endOrphansAt(silent::contains);
@@ -917,7 +913,11 @@ public final class ClusterNetworks implements AutoCloseable {
             try {
                 encrypted.update(require(), port(require()), networks.values());
             } catch (IOException e) {
-                LOG.error("Nothing is sent to {} in network {}: {}", end, joined.network.name(), e.getMessage());
+                LOG.error(
+                        "overlay: failed to set up encryption to {} on network {}, so no traffic is sent there: {}",
+                        end,
+                        joined.network.name(),
+                        e.getMessage());
                 return;
             }
         }
@@ -929,7 +929,7 @@ public final class ClusterNetworks implements AutoCloseable {
                 links.put(new Tunnels.Peer(address, record.getEndpointMac(), end));
             } catch (IOException e) {
                 LOG.error(
-                        "{} in network {} is out of reach: {}",
+                        "overlay: failed to add peer {} on network {}: {}",
                         Subnet.text(address),
                         joined.network.name(),
                         e.getMessage());
@@ -951,7 +951,7 @@ public final class ClusterNetworks implements AutoCloseable {
         return addresses;
     }
 
-    /** Takes from the kernel the addresses of other nodes that no record has explained twice. */
+    /** Deletes the kernel's peer entries that had no gossip record in two consecutive sweeps. */
     private synchronized void sweep() {
         if (!othersAreThere) {
             return;
@@ -970,7 +970,11 @@ public final class ClusterNetworks implements AutoCloseable {
                     try {
                         links.forget(address);
                     } catch (IOException e) {
-                        LOG.warn("{} stays known in network {}: {}", address, joined.network.name(), e.getMessage());
+                        LOG.warn(
+                                "overlay: failed to remove stale peer {} on network {}: {}",
+                                address,
+                                joined.network.name(),
+                                e.getMessage());
                     }
                 }
             }
@@ -981,10 +985,9 @@ public final class ClusterNetworks implements AutoCloseable {
     // ---- whether the kernel does what was told
 
     /**
-     * Names what is other in the kernel than it follows from what containers and other nodes say, and what these say
-     * that is other than managers know.
+     * Compares the kernel with the local and gossiped endpoints, and those with the managers' allocations.
      *
-     * @param given nothing when this node does not know what managers do
+     * @param given the managers' allocations; empty if this node does not know them
      */
     public void compare(FilterComparison comparison, List<GivenAddress> given) throws IOException {
         Differences differences = comparison.differences();
@@ -1012,7 +1015,7 @@ public final class ClusterNetworks implements AutoCloseable {
 
     /** There is no reason to keep the mesh of an earlier process once it is broken. */
     private void compareWaitingMesh(Differences differences) throws IOException {
-        String where = "published ports of services";
+        String where = "ingress ports";
         for (String link : KernelServiceNetwork.LINKS) {
             differences.inventory(host).compareLink(differences, where, link, List.of(), Differences.RESTART_ENGINE);
         }
@@ -1026,8 +1029,8 @@ public final class ClusterNetworks implements AutoCloseable {
             for (Path each : all) {
                 if (NetworkNamespace.isAt(each) && !wanted.contains(each)) {
                     differences.add(
-                            "networks of the swarm",
-                            "a network that no container of this node is in is left over (" + each + ")",
+                            "swarm networks",
+                            "stale namespace of a network without local containers (" + each + ")",
                             Differences.RESTART_ENGINE);
                 }
             }
@@ -1039,8 +1042,8 @@ public final class ClusterNetworks implements AutoCloseable {
         if (links == null) {
             differences.add(
                     "network " + joined.network.name(),
-                    "this node has not heard from a manager of its place in the swarm yet",
-                    "see with docker info whether the node has joined, and whether it reaches a manager");
+                    "this node has not received its network configuration from a manager yet",
+                    "check with docker info that the node has joined and can reach a manager");
             return;
         }
         Map<Endpoint, NetworkNamespace> containers = new HashMap<>();
@@ -1061,8 +1064,8 @@ public final class ClusterNetworks implements AutoCloseable {
                 () -> unprogrammed(joined)
                         .forEach(each -> differences.add(
                                 where,
-                                Subnet.text(addresses(each).getFirst()) + " at node " + each.getTunnelEndpointIp()
-                                        + " is out of reach: the kernel did not take it",
+                                Subnet.text(addresses(each).getFirst()) + " on node " + each.getTunnelEndpointIp()
+                                        + " is unreachable: the kernel rejected its neighbor or FDB entry",
                                 Differences.RESTART_ENGINE)),
                 () -> unprogrammed(joined).forEach(each -> program(joined, each)));
     }
@@ -1093,8 +1096,8 @@ public final class ClusterNetworks implements AutoCloseable {
                 differences.add(
                         where,
                         each.owner() + " (" + Subnet.text(each.address())
-                                + ") runs, but its node has not told this one: neither names nor services lead to it",
-                        "let nodes reach each other at port 7946, TCP and UDP");
+                                + ") is running, but its node has not announced it: it is missing from DNS and load balancing",
+                        "allow port 7946, TCP and UDP, between the nodes");
             }
         }
         inNetwork.forEach(each -> known.remove(each.address()));
@@ -1102,7 +1105,8 @@ public final class ClusterNetworks implements AutoCloseable {
                 .forEach(each -> NetworkNames.address(each.getEndpointIp()).ifPresent(known::remove));
         known.forEach((address, record) -> differences.add(
                 where,
-                "names lead to " + record.getName() + " (" + Subnet.text(address) + "), which managers do not know",
+                "DNS resolves " + record.getName() + " (" + Subnet.text(address)
+                        + "), which is unknown to the managers",
                 Differences.RESTART_ENGINE));
     }
 
@@ -1125,7 +1129,7 @@ public final class ClusterNetworks implements AutoCloseable {
         return client;
     }
 
-    /** Lets a container reach the services of its networks by their addresses. */
+    /** Installs the virtual IP rules of a container's networks. */
     private void attach(String container) throws IOException {
         ServiceNetwork.Attachment attachment;
         synchronized (this) {
@@ -1138,7 +1142,7 @@ public final class ClusterNetworks implements AutoCloseable {
         services.attach(container, attachment);
     }
 
-    /** Tells containers that run since an earlier process what is known of services by now. */
+    /** Installs the current virtual IP rules in adopted containers. */
     private void attachAdopted() throws IOException {
         List<String> adopted;
         synchronized (this) {
@@ -1169,19 +1173,19 @@ public final class ClusterNetworks implements AutoCloseable {
                     try {
                         work.run();
                     } catch (IOException | UncheckedIOException e) {
-                        LOG.error("This node does not {}: {}", what, e.getMessage());
+                        LOG.error("overlay: failed to {}: {}", what, e.getMessage());
                     }
                 },
                 SETTLE_SECONDS / 2,
                 TimeUnit.SECONDS);
     }
 
-    /** Returns the hardware address that follows from an IPv4 address, as every node expects it. */
+    /** Returns the MAC address that all nodes derive from an IPv4 address. */
     public static String hardware(InetAddress address) {
         return "02:42:" + HexFormat.ofDelimiter(":").formatHex(address.getAddress());
     }
 
-    /** Ends the work of this process; what is in the kernel works on. */
+    /** Stops this process's threads and sockets; the kernel state keeps working. */
     @Override
     public synchronized void close() throws IOException {
         later.shutdownNow();

@@ -8,18 +8,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's place in the networks of its cluster, as managers tell it.
+ * This node's cluster network configuration, as received from the managers.
  *
- * @param nodeId in the cluster
- * @param listen where the node is reached by others, or the unspecified address
- * @param advertised as others know it
- * @param dataAddress for packets between containers of different nodes
- * @param dataPort UDP port of these
- * @param pathKeys for packets of encrypted networks between nodes
- * @param managers whom to ask first for the other nodes
- * @param outsideBridge by which containers in overlay networks reach everything else
- * @param ingress the network for published ports, or null while there is none
- * @param ingressAddress the node's own in it, with the network's prefix
+ * @param nodeId id of the node
+ * @param listen listen address, or the wildcard address
+ * @param advertised advertise address
+ * @param dataAddress data path address, for container traffic between nodes
+ * @param dataPort data path UDP port
+ * @param pathKeys IPsec keys for encrypted networks
+ * @param managers gossip seed addresses
+ * @param outsideBridge name of the gateway bridge, which connects overlay containers to external networks
+ * @param ingress the ingress network, or null if there is none
+ * @param ingressAddress the node's address on the ingress network, with its prefix length
  */
 public record ClusterPlace(
         String nodeId,

@@ -15,9 +15,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ways to other nodes that packets of encrypted networks may take, as {@link Ipsec} makes them. A network is on
- * them before it has a way out, and a node before the network knows of it, so nothing leaves in the clear. Guarded by
- * its owner.
+ * Keeps {@link Ipsec} in sync with this node's encrypted networks and their peers. IPsec is configured for a network
+ * before its VXLAN interface exists, and for a peer before the network learns of it, so nothing is sent in cleartext.
+ * Guarded by its owner.
  */
 final class EncryptedPaths {
     /** What encryption needs of each packet. */
@@ -46,16 +46,16 @@ final class EncryptedPaths {
         return (plain - BYTES) & ~3;
     }
 
-    /** Lets an encrypted network begin on this node, if the kernel can do that. */
+    /** Configures IPsec for a new encrypted network; fails if the kernel lacks ESP. */
     void begin(OverlayNetwork network, ClusterPlace place, int port, Collection<JoinedNetwork> networks)
             throws IOException {
         if (!Ipsec.isPossible(host)) {
-            throw new IOException("network " + network.name() + " is encrypted, and " + Ipsec.IMPOSSIBLE);
+            throw new IOException("network " + network.name() + " is encrypted, but " + Ipsec.IMPOSSIBLE);
         }
         apply(place, port, networks, false);
     }
 
-    /** Makes the ways those to the nodes that are known by now, with the keys of now, and takes all others away. */
+    /** Configures IPsec for the current peers and keys, and deletes everything else. */
     void update(ClusterPlace place, int port, Collection<JoinedNetwork> networks) throws IOException {
         apply(place, port, networks, true);
     }
@@ -98,12 +98,12 @@ final class EncryptedPaths {
         }
         nodes.remove(place.dataAddress());
         if (place.pathKeys().isEmpty() && !encrypted.isEmpty()) {
-            throw new IOException("managers gave this node no keys for encrypted networks");
+            throw new IOException("this node has received no IPsec keys from the managers");
         }
         return new Ipsec.Paths(place.dataAddress(), port, Ipsec.inOrder(place.pathKeys()), nodes, identifiers);
     }
 
-    /** Names what is other in the kernel than it was told. */
+    /** Compares the kernel with the applied configuration. */
     void compare(FilterComparison comparison) throws IOException {
         if (applied != null && !applied.networks().isEmpty()) {
             ipsec.compare(comparison, applied);

@@ -3,9 +3,9 @@ package io.skep.network.overlay;
 import java.net.InetAddress;
 
 /**
- * An address that managers gave somebody in a network.
+ * An IP address that the managers have allocated on a network.
  *
- * @param owner as users call it, such as web.1
- * @param runs whether names and services should lead there
+ * @param owner display name, such as web.1
+ * @param runs whether DNS and load balancing should include the address
  */
 public record GivenAddress(String networkId, InetAddress address, String owner, boolean runs) {}

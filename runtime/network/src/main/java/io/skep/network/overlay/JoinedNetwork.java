@@ -13,15 +13,15 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of a network that is on this node, or will be when the node's place is known. Guarded by its owner. */
+/** The state of a network that this node has joined, or will join once it is configured. Guarded by its owner. */
 final class JoinedNetwork {
     /**
-     * Something that another node says.
+     * A gossip entry from another node.
      *
      * @param owner name of the node
-     * @param orphaned whether the node's daemon is gone, but not its host: the container runs on, and connections with
-     *     it stand
-     * @param confirmed whether this node's current gossip reported it, rather than the one before an address change
+     * @param orphaned whether the node's daemon is down while its host is up, so that the container and its connections
+     *     continue
+     * @param confirmed whether the current gossip instance reported it, rather than the one before an address change
      */
     record Told<T>(String owner, T value, boolean orphaned, boolean confirmed) {
         Told(String owner, T value) {
@@ -73,13 +73,13 @@ final class JoinedNetwork {
         return all;
     }
 
-    /** Tells each record with the id of its place. */
+    /** Visits each record with its endpoint id. */
     void eachRecord(BiConsumer<String, EndpointRecord> each) {
         records.forEach((endpoint, told) -> each.accept(endpoint, told.value()));
         own.forEach(each);
     }
 
-    /** Whether the daemon that told of a container is gone. */
+    /** Whether the daemon that gossiped an endpoint is down. */
     boolean isOrphaned(String endpoint) {
         Told<EndpointRecord> told = records.get(endpoint);
         return told != null && told.orphaned();
@@ -107,7 +107,7 @@ final class JoinedNetwork {
         names = null;
     }
 
-    /** Returns its names, made when somebody asks for the first time after a change. */
+    /** Returns the DNS records, rebuilt lazily after a change. */
     NetworkNames names() {
         if (names == null) {
             names = new NetworkNames(network, network.ingress() ? List.of() : namedRecords());

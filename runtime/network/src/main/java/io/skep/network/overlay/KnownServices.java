@@ -22,8 +22,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells {@link ServiceNetwork} what the records of networks say: who is behind the address of a service, and where the
- * tasks with published ports are. Guarded by its owner.
+ * Derives the backends of virtual IPs and the tasks behind ingress ports from endpoint records, and passes them to
+ * {@link ServiceNetwork}. Guarded by its owner.
  */
 final class KnownServices {
     private final ServiceNetwork services;
@@ -78,9 +78,9 @@ final class KnownServices {
     }
 
     /**
-     * Returns which tasks of a service get new connections: those that are not about to stop, on hosts that answer and
-     * whose daemon is there. If there are none, those without a daemon get them; and while no host answers, all of them
-     * do: it may be this one that is cut off.
+     * Returns the tasks that get new connections: those that are not draining, on reachable hosts with a running
+     * daemon. If there are none, orphaned tasks are used. If no host is reachable, all are used, because this node may
+     * be the isolated one.
      */
     private Set<String> ready(JoinedNetwork joined, Map<String, EndpointRecord> tasks) {
         Set<String> enabled = new HashSet<>();
@@ -100,7 +100,7 @@ final class KnownServices {
         return !hosts.isEmpty() && joined.host(endpoint).filter(hosts::contains).isPresent();
     }
 
-    /** Other hosts do not answer than before: their tasks get nothing new, and the others' get it again. */
+    /** Updates the unreachable hosts: disables their tasks, and re-enables those of recovered hosts. */
     void silent(Set<InetAddress> now, Collection<JoinedNetwork> networks) {
         Set<InetAddress> changed = new HashSet<>(now);
         changed.addAll(silent);
@@ -159,7 +159,7 @@ final class KnownServices {
         }
     }
 
-    /** Other nodes, or the places of their containers in the ingress network, are known better than before. */
+    /** Republishes all services after the members or their ingress endpoints have changed. */
     void peersChanged(JoinedNetwork ingress) {
         Map<InetAddress, InetAddress> ends = new HashMap<>();
         for (Told<PeerRecord> peer : ingress.peers.values()) {

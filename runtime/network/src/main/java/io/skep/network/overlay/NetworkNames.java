@@ -15,9 +15,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The names of one overlay network, as the records of its containers say: those of containers, and those of services,
- * which lead to the service's address or, if it has none, to its tasks. {@code tasks.SERVICE} always leads to the
- * tasks.
+ * The DNS records of one overlay network, derived from its endpoint records. A container name resolves to the
+ * container. A service name resolves to the virtual IP or, if there is none, to the tasks. {@code tasks.SERVICE} always
+ * resolves to the tasks.
  */
 final class NetworkNames {
     private final Map<String, Set<InetAddress>> addresses = new HashMap<>();
@@ -84,7 +84,7 @@ final class NetworkNames {
                 .toList();
     }
 
-    /** Reads an address; whoever has none may write anything else. */
+    /** Parses an address; empty for anything else, such as a placeholder. */
     static Optional<InetAddress> address(String text) {
         try {
             return Optional.of(Subnet.address(text));

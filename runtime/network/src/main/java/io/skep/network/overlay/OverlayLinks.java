@@ -21,12 +21,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * One overlay network on this host: a namespace with a bridge and a tunnel for each of its segments, as Docker Engines
- * have them. Containers are connected with the bridges; tunnels know where the containers of other hosts are.
+ * The kernel state of one overlay network on this host: a namespace with a bridge and a VXLAN interface for each
+ * segment, as in Docker Engine. Local containers attach to the bridges; the VXLAN interfaces hold the entries for
+ * remote containers.
  *
- * <p>All of it outlives the process: whoever opens it again finds what is there, and traffic goes on meanwhile.
+ * <p>The state outlives the process. Traffic continues during a restart, and opening the network again reuses it.
  *
- * <p>Threads: any; changes come one after the other.
+ * <p>Thread-safe; changes are serialized.
  */
 final class OverlayLinks implements AutoCloseable {
     /** The alias of a tunnel with the source ports of encrypted networks, which cannot be set later. */
@@ -64,13 +65,13 @@ final class OverlayLinks implements AutoCloseable {
     }
 
     /**
-     * Makes what is not there yet.
+     * Creates the missing parts of a network.
      *
-     * @param host whose packets travel between hosts
-     * @param file keeps the namespace
-     * @param mark of the engine, for links
+     * @param host namespace of the underlay network
+     * @param file mount point of the namespace
+     * @param mark the engine's interface alias
      * @param mtu for containers
-     * @param six whether hosts reach each other by IPv6
+     * @param six whether the underlay network is IPv6
      */
     static OverlayLinks open(
             NetworkNamespace host, Path file, String mark, OverlayNetwork network, int port, int mtu, boolean six)
@@ -120,7 +121,7 @@ final class OverlayLinks implements AutoCloseable {
         }
     }
 
-    /** Creates the tunnel of a segment, in place of any that is there, and tells it all peers. */
+    /** Recreates the VXLAN interface of a segment, with all its peers. */
     private synchronized void replaceTunnel(int segment) throws IOException {
         String name = "vxlan" + segment;
         int bridge = netlink.require("br" + segment).index();
@@ -198,7 +199,8 @@ final class OverlayLinks implements AutoCloseable {
     void compare(Differences differences, Map<Endpoint, NetworkNamespace> containers) throws IOException {
         String where = "network " + network.name();
         if (!NetworkNamespace.isAt(file)) {
-            differences.add(where, "it is missing on this node (" + file + ")", Differences.RESTART_ENGINE);
+            differences.add(
+                    where, "network namespace is missing on this node (" + file + ")", Differences.RESTART_ENGINE);
             return;
         }
         for (int i = 0; i < tunnels.length; i++) {
@@ -206,7 +208,7 @@ final class OverlayLinks implements AutoCloseable {
             bridges.reconcile(
                     differences, where, "br" + i, network.segments().get(i).gateways(), mtu);
             differences.reconcile(
-                    "link vxlan" + i + " of " + where,
+                    "interface vxlan" + i + " of " + where,
                     () -> compareTunnel(differences, where, segment),
                     () -> replaceTunnel(segment));
         }
@@ -255,7 +257,7 @@ final class OverlayLinks implements AutoCloseable {
                 if (!inContainer.routes(way.destination(), way.gateway())) {
                     differences.add(
                             who,
-                            "the route to " + way.destination().network() + " is missing",
+                            "route to " + way.destination().network() + " is missing",
                             Differences.RESTART_CONTAINER);
                 }
             }
@@ -264,18 +266,18 @@ final class OverlayLinks implements AutoCloseable {
             if (!links.contains(link.name())) {
                 differences.add(
                         where,
-                        "the link " + link.name() + " is left over: no container has its other end",
+                        "interface " + link.name() + " is stale: no container uses it",
                         Differences.RESTART_ENGINE);
             }
         }
     }
 
-    /** Takes both ends of a cable away; it is no error when there are none. */
+    /** Deletes a veth pair, if it exists. */
     void unplug(String hostLink) throws IOException {
         bridges.unplug(hostLink);
     }
 
-    /** Takes away all cables but these. */
+    /** Deletes all veth pairs except these. */
     void unplugOthers(Set<String> hostLinks) throws IOException {
         Set<String> kept = new HashSet<>(hostLinks);
         for (int i = 0; i < network.segments().size(); i++) {
@@ -290,13 +292,12 @@ final class OverlayLinks implements AutoCloseable {
                 return i;
             }
         }
-        throw new IOException(
-                "the address " + Subnet.text(address) + " is in no subnet of the network " + network.name());
+        throw new IOException("address " + Subnet.text(address) + " is not in any subnet of network " + network.name());
     }
 
     // ---- containers of other hosts
 
-    /** Tells where an address is; replaces what was said before. */
+    /** Adds or replaces a remote peer. */
     synchronized void put(Tunnels.Peer peer) throws IOException {
         Tunnels.Peer before = peers.get(peer.address());
         if (peer.equals(before)) {
@@ -329,18 +330,18 @@ final class OverlayLinks implements AutoCloseable {
         return Set.copyOf(peers.keySet());
     }
 
-    /** Returns the other hosts that containers are at, as far as the kernel was told. */
+    /** Returns the VTEPs of the peers in the kernel. */
     synchronized Set<InetAddress> ends() {
         return peers.values().stream().map(Tunnels.Peer::end).collect(Collectors.toSet());
     }
 
-    /** Takes the network from this host. */
+    /** Deletes the network from this host. */
     void delete() throws IOException {
         close();
         delete(file);
     }
 
-    /** Takes away what an engine made of any network. */
+    /** Deletes the namespace of any overlay network. */
     static void delete(Path file) throws IOException {
         if (NetworkNamespace.isAt(file)) {
             // A namespace ends some time later, and until then no other tunnel could have the same identifier.
@@ -358,7 +359,7 @@ final class OverlayLinks implements AutoCloseable {
         NetworkNamespace.delete(file);
     }
 
-    /** Lets go of it; all that is there works on. */
+    /** Closes the netlink socket; the kernel state keeps working. */
     @Override
     public void close() throws IOException {
         netlink.close();

@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A network of the cluster that reaches over several hosts, as managers made it.
+ * A multi-host network, as the managers have allocated it.
  *
- * @param mtu that a user gave it, before what packets between hosts need; 0 for what the path carries
- * @param internal whether it has no way to the outside
- * @param ingress whether it is the one for published ports
- * @param encrypted whether nobody between the nodes may read its packets
+ * @param mtu the configured MTU, before encapsulation overhead; 0 for that of the data path interface
+ * @param internal whether it has no external connectivity
+ * @param ingress whether it is the ingress network
+ * @param encrypted whether its traffic between nodes is encrypted
  */
 public record OverlayNetwork(
         String id, String name, List<Segment> segments, int mtu, boolean internal, boolean ingress, boolean encrypted) {
@@ -20,10 +20,7 @@ public record OverlayNetwork(
         segments = List.copyOf(segments);
     }
 
-    /**
-     * Returns a network that each node makes for itself and whose containers reach each other by the LAN: nodes only
-     * tell each other what these are called.
-     */
+    /** Returns a node-local network, whose containers communicate over the LAN. Only their names are gossiped. */
     public static OverlayNetwork ofNodes(String id, String name) {
         return new OverlayNetwork(id, name, List.of(), 0, false, false, false);
     }
@@ -50,10 +47,10 @@ public record OverlayNetwork(
     }
 
     /**
-     * What is one link for containers, wherever they are.
+     * A layer 2 segment that spans the hosts.
      *
-     * @param identifier which packets between hosts carry (VNI)
-     * @param gateways the address of every host in it, with the prefix of the subnet: an IPv4 one first
+     * @param identifier VXLAN network identifier (VNI)
+     * @param gateways gateway addresses, the same on every host, with their prefix lengths, IPv4 first
      */
     public record Segment(int identifier, List<Subnet> gateways) {
         public Segment {

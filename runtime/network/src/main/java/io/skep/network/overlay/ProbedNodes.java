@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Derives the targets of data path probes from what gossip says. */
+/** Derives the targets of data path probes from gossip state. */
 final class ProbedNodes {
     /** A node's load balancer looks like a task that is not healthy yet. Either answers ICMP echo. */
     private static final int ADDRESSES_MAX = 3;

@@ -12,16 +12,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which of the hosts that this one sends connections to do not answer. What nodes tell each other needs seconds to find
- * that somebody is gone, as it must not be wrong; here each node judges for itself and for the moment: who misses three
- * questions in a row gets nothing new until the next answer.
+ * Pings the hosts that this node load-balances to, and reports the unreachable ones. Gossip needs seconds to declare a
+ * node dead, because it must avoid false positives. This verdict is local and temporary: a host that misses three pings
+ * in a row gets no new connections until its next reply.
  *
- * <p>Only who has answered before can fall silent, as some hosts never answer. Answers are looked at before anybody is
- * judged, so a node that was busy itself does not take others for silent.
+ * <p>Only a host that has replied before can become unreachable, because some hosts never reply to pings. Replies are
+ * read before misses are counted, so a stall on this node does not mark others unreachable.
  *
- * <p>Up to {@link #HOSTS_PER_ROUND} hosts are asked five times a second each, more of them less often.
+ * <p>Up to {@link #HOSTS_PER_ROUND} hosts are each pinged five times a second; more hosts are pinged less often.
  *
- * <p>Threads: any; it has one of its own while there is somebody to ask.
+ * <p>Thread-safe. It runs its own thread while there are hosts to ping.
  */
 final class SilentHosts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SilentHosts.class);
@@ -47,13 +47,13 @@ final class SilentHosts implements AutoCloseable {
         this.changed = changed;
     }
 
-    /** Takes note of whom to ask in each round. */
+    /** Sets the hosts to ping in each round. */
     synchronized void ask(Set<InetAddress> wanted) {
         hosts.keySet().retainAll(wanted);
         wanted.forEach(each -> hosts.computeIfAbsent(each, _ -> new Asked()));
     }
 
-    /** Asks these hosts from now on, and no others. */
+    /** Starts pinging exactly these hosts. */
     synchronized void watch(Set<InetAddress> wanted) {
         ask(wanted);
         if (!runs && !hosts.isEmpty()) {
@@ -66,7 +66,7 @@ final class SilentHosts implements AutoCloseable {
         return silent;
     }
 
-    /** Whether a host that is asked has answered lately. */
+    /** Whether a monitored host has replied recently. */
     synchronized boolean answers(InetAddress host) {
         Asked asked = hosts.get(host);
         return asked != null && asked.answered && asked.missed <= MISSED_MAX;
@@ -83,17 +83,17 @@ final class SilentHosts implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException | UncheckedIOException e) {
-            LOG.warn("This node does not notice by itself when others are gone: {}", e.getMessage());
+            LOG.warn("overlay: stopped monitoring the reachability of other hosts: {}", e.getMessage());
         }
     }
 
-    /** Returns how long to wait for the next round, or nothing when there is nobody to ask. */
+    /** Returns the milliseconds until the next round, or 0 if there are no hosts. */
     private synchronized int pause() {
         runs = !hosts.isEmpty();
         return ROUND_MILLIS * ((hosts.size() + HOSTS_PER_ROUND - 1) / HOSTS_PER_ROUND);
     }
 
-    /** Hears the answers to the last questions, judges, and asks again. Returns whether other ones are silent now. */
+    /** Reads the replies, counts misses and pings again. Returns whether the unreachable set has changed. */
     synchronized boolean round() throws IOException {
         for (InetAddress each : echo.answers()) {
             Asked host = hosts.get(each);

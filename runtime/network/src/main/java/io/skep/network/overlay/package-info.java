@@ -1,3 +1,4 @@
+/** Overlay networks on this node: VXLAN, encryption and service discovery through gossip. */
 @NullMarked
 package io.skep.network.overlay;
 

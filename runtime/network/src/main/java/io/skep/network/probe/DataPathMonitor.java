@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -186,7 +187,10 @@ public final class DataPathMonitor implements AutoCloseable {
                 results.get(i).get().ifPresent(fault -> faults.put(address, fault));
             }
         } catch (ExecutionException e) {
-            throw new IOException("failed to probe the paths to other nodes: " + e.getMessage(), e);
+            throw new IOException(
+                    "failed to probe the paths to other nodes: "
+                            + Objects.requireNonNullElse(e.getCause(), e).getMessage(),
+                    e);
         }
         return faults;
     }

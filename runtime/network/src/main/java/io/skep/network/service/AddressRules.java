@@ -11,8 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of the rules by which service addresses lead to tasks within a container's namespace. The kernel makes all
- * of it or nothing.
+ * An atomic nftables transaction on the rules that load-balance virtual IPs to tasks inside a container's namespace.
  *
  * <pre>{@code
  * table ip skep_services {
@@ -22,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * A change of one service replaces its chain's only rule. Only the first packet of a connection comes by, so the others
- * go where they went.
+ * <p>Updating a service replaces the only rule of its chain. NAT rules see only the first packet of a connection, so
+ * established connections keep their task.
  *
- * <p>All tasks with published ports share the ingress network, whatever stack they belong to. So that link carries only
- * ICMP and inbound connections to the targets of published ports.
+ * <p>All tasks with published ports share the ingress network, regardless of their stack. That interface therefore
+ * allows only ICMP and inbound connections to the targets of published ports.
  */
 final class AddressRules {
     static final String TABLE = "skep_services";
@@ -80,7 +79,7 @@ final class AddressRules {
     private static final int CONNECTION_DIRECTION = 1;
     private static final int TCP = 6;
 
-    /** What differs between the two kinds of addresses, in the kernel's numbers. */
+    /** The kernel constants that differ between IPv4 and IPv6. */
     private enum Family {
         IPV4(NetfilterRequest.IPV4, 4, 16, 7, 3),
         IPV6(NetfilterRequest.IPV6, 16, 24, 8, 4);
@@ -114,10 +113,10 @@ final class AddressRules {
     }
 
     /**
-     * Makes the table, whatever was there, and lets published ports in the ingress network lead to those that the
-     * container has, as other nodes send to the published ones.
+     * Replaces the table, and redirects published ports on the ingress network to their target ports, because other
+     * nodes send to the published ones.
      *
-     * @param ingress nothing when the container is not in that network
+     * @param ingress null if the container is not on that network
      */
     AddressRules begin(@Nullable IngressLink ingress, List<Port> ports) {
         // Made first, so that it can be deleted even if it is not there.
@@ -186,7 +185,7 @@ final class AddressRules {
         rule(chain, () -> verdict(DROP));
     }
 
-    /** Returns whether there is a table, whoever made it. */
+    /** Returns whether the table exists. */
     static boolean areThere(NetfilterSocket socket, boolean six) throws IOException {
         NetfilterRequest asked = new NetfilterRequest()
                 .message(GET_TABLE, NetfilterRequest.ACKNOWLEDGE, (six ? Family.IPV6 : Family.IPV4).number, 0)
@@ -202,7 +201,7 @@ final class AddressRules {
         }
     }
 
-    /** Takes all away. */
+    /** Deletes the table. */
     AddressRules end() {
         message(NEW_TABLE, NetfilterRequest.CREATE).text(1, TABLE);
         message(DELETE_TABLE, 0).text(1, TABLE);
@@ -236,14 +235,14 @@ final class AddressRules {
             case "tcp" -> TCP;
             case "udp" -> 17;
             case "sctp" -> 132;
-            default -> throw new IllegalArgumentException("no ports of the protocol " + name + " can be published");
+            default -> throw new IllegalArgumentException("cannot publish a port with unsupported protocol " + name);
         };
     }
 
     /**
-     * Lets a service's address lead to these, in turn.
+     * Balances a virtual IP across these backends, round robin.
      *
-     * @param known whether it leads somewhere already
+     * @param known whether it already has a chain
      */
     AddressRules put(InetAddress service, List<InetAddress> backends, boolean known) {
         String chain = chain(service);
@@ -325,7 +324,7 @@ final class AddressRules {
         return this;
     }
 
-    /** Has the kernel make the change. */
+    /** Commits the transaction. */
     void apply(NetfilterSocket socket) throws IOException {
         if (request.messages() == 1) {
             return;

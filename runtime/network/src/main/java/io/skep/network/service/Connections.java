@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections that the kernel translates addresses for. One whose task is gone is ended, so that what its client
- * sends next goes to another task: without that, UDP from one socket would go nowhere for as long as it is sent.
+ * Deletes the conntrack entries of load-balanced connections. Once the entry for a removed task is gone, the client's
+ * next packet reaches another task. Otherwise a UDP flow from one socket would be lost for as long as the client sends.
  */
 final class Connections {
     private static final int SUBSYSTEM = 1;
@@ -38,10 +38,10 @@ final class Connections {
     private static final int DESTINATION_NAT = 1 << 5;
 
     /**
-     * Those to one address that went to another.
+     * Selects connections that DNAT has sent to a backend.
      *
-     * @param to nothing for any other
-     * @param unanswered whether only those are meant that nobody has answered yet
+     * @param to the original destination; null for any other than the backend
+     * @param unanswered whether to select only connections without a reply
      */
     record Translated(@Nullable InetAddress to, InetAddress went, boolean unanswered) {
         Translated(@Nullable InetAddress to, InetAddress went) {
@@ -153,7 +153,7 @@ final class Connections {
         return bytes;
     }
 
-    /** Returns what an attribute among those of a buffer holds. */
+    /** Returns the payload of an attribute. */
     private static @Nullable ByteBuffer attribute(ByteBuffer attributes, int type) {
         ByteBuffer rest = attributes.duplicate().order(ByteOrder.nativeOrder());
         while (rest.remaining() >= 4) {

@@ -7,17 +7,17 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A table of nftables that is made what is wanted by changing what differs, all of it in one step of the kernel. The
- * first time it replaces whatever an earlier engine left.
+ * An nftables table that is updated incrementally, in one atomic transaction for each change. The first update replaces
+ * any table that an earlier engine left.
  *
- * <p>Threads: one at a time.
+ * <p>Not thread-safe.
  */
 final class FilterTable {
     /**
-     * What is in a table beside what is always there.
+     * The variable part of a table.
      *
-     * @param chains the only rule of each
-     * @param maps the elements of each; an element of a set has an empty value
+     * @param chains the only rule of each chain
+     * @param maps the elements of each map; set elements have an empty value
      */
     record Content(Map<String, String> chains, Map<String, Map<String, String>> maps) {
         Content() {
@@ -41,7 +41,7 @@ final class FilterTable {
 
     /**
      * @param name with its family, such as {@code ip skep_mesh}
-     * @param base what is always there: base chains, maps without elements
+     * @param base the fixed part: base chains and empty maps
      */
     FilterTable(NetworkNamespace namespace, String name, String base) {
         this.namespace = namespace;
@@ -93,7 +93,7 @@ final class FilterTable {
         known = wanted;
     }
 
-    /** Tells each element of one that the other has not, or has with another value. */
+    /** Visits each element of one that the other lacks or has with another value. */
     private static void differing(Content one, Content other, ElementVisitor each) {
         one.maps()
                 .forEach((map, elements) -> elements.forEach((key, value) -> {

@@ -16,7 +16,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Services by the kernel's rules: their addresses in each container, their published ports on the host. */
+/** Implements service load balancing with nftables: virtual IPs in each container, and ingress ports on the host. */
 public final class KernelServiceNetwork implements ServiceNetwork {
     /** Links of the host that published ports lead through. */
     public static final List<String> LINKS = List.of(RoutingMesh.LINK, StockTasks.LINK);

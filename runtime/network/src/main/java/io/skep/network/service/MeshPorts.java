@@ -73,8 +73,8 @@ final class MeshPorts {
                             subject(port),
                             "port " + subject(port) + " of service " + service + " is not published on this node: "
                                     + e.getMessage(),
-                            "stop what holds the port or move it to another one, and the service gets the port by"
-                                    + " itself; or publish the service on another port"));
+                            "stop the process that uses the port or move it to another port, and the service gets the port"
+                                    + " automatically; or publish the service on another port"));
                 }
             }
         });
@@ -124,7 +124,7 @@ final class MeshPorts {
                 }
             }
         } catch (IOException e) {
-            LOG.debug("Port {} is not served over IPv6: {}", subject(port), e.getMessage());
+            LOG.debug("routing mesh: failed to publish port {} on IPv6: {}", subject(port), e.getMessage());
         }
         return reserved;
     }

@@ -5,10 +5,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/**
- * One or more messages to the kernel's netfilter, which go to it together. Each has a header and attributes, which may
- * hold others.
- */
+/** Builds a batch of netfilter netlink messages. Each has a header and possibly nested attributes. */
 final class NetfilterRequest {
     static final int REQUEST = 1;
     static final int ACKNOWLEDGE = 4;
@@ -27,9 +24,9 @@ final class NetfilterRequest {
     private int messages;
 
     /**
-     * Begins a message, behind those that are there.
+     * Appends a message header.
      *
-     * @param resource a part of the header that the ends of a transaction need, else 0
+     * @param resource the resource id, which batch begin and end messages need; otherwise 0
      */
     NetfilterRequest message(int type, int flags, int family, int resource) {
         room(20);
@@ -60,7 +57,7 @@ final class NetfilterRequest {
         return bytes(type, new byte[] {(byte) (value >> 24), (byte) (value >> 16), (byte) (value >> 8), (byte) value});
     }
 
-    /** Returns a number as this machine has it, which the kernel makes some of by itself. */
+    /** Returns an integer in native byte order, as the kernel generates some values. */
     static byte[] ofHost(int value) {
         return ByteBuffer.allocate(Integer.BYTES)
                 .order(ByteOrder.nativeOrder())
@@ -72,7 +69,7 @@ final class NetfilterRequest {
         return bytes(type, (value + "\0").getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Appends an attribute that holds what is appended meanwhile. */
+    /** Appends a nested attribute that contains whatever {@code inner} appends. */
     NetfilterRequest nest(int type, Runnable inner) {
         room(4);
         int at = buffer.position();
@@ -94,12 +91,12 @@ final class NetfilterRequest {
         }
     }
 
-    /** How many messages it has; the number of each is its place, from 1. */
+    /** Returns the number of messages. Their sequence numbers start at 1. */
     int messages() {
         return messages;
     }
 
-    /** Asks the kernel to answer the newest message, be it done or not. */
+    /** Requests an acknowledgment of the last message. */
     void acknowledge() {
         buffer.putShort(start + 6, (short) (buffer.getShort(start + 6) | ACKNOWLEDGE));
     }

@@ -9,10 +9,10 @@ import java.nio.ByteOrder;
 import java.util.function.Consumer;
 
 /**
- * Speaks to the kernel's netfilter of the network namespace in which it was opened, without the programs {@code nft}
- * and {@code conntrack}: what changes in every container must not cost a process each.
+ * A netfilter netlink socket in the network namespace in which it was opened. It replaces the {@code nft} and
+ * {@code conntrack} commands, so that a change in every container does not cost one process for each.
  *
- * <p>Threads: one.
+ * <p>Not thread-safe.
  */
 final class NetfilterSocket implements AutoCloseable {
     private static final int NETFILTER = 12;
@@ -33,10 +33,10 @@ final class NetfilterSocket implements AutoCloseable {
     }
 
     /**
-     * Sends a request and hands over each message that answers it, from its family on.
+     * Sends a request and passes on each response, starting at its family field.
      *
-     * @param last number of the message that is answered last
-     * @throws LinuxException when the kernel refuses one
+     * @param last sequence number of the last message that gets a response
+     * @throws LinuxException if the kernel rejects a message
      */
     void exchange(NetfilterRequest request, int last, Consumer<ByteBuffer> answers) throws IOException {
         byte[] bytes = request.toBytes();
@@ -61,7 +61,7 @@ final class NetfilterSocket implements AutoCloseable {
                 if (type == ERROR) {
                     int error = -body.getInt();
                     if (error != 0) {
-                        throw new LinuxException("the kernel refuses message " + number + " to netfilter", error);
+                        throw new LinuxException("netfilter rejected message " + number, error);
                     }
                 }
                 if (type == DONE || (type == ERROR && number == last)) {

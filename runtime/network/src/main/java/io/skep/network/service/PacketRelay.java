@@ -32,12 +32,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes on the packets that come to a port, and the answers from the address that was asked, as clients take them from
- * no other. Netty cannot say from which address a packet is to leave, so the port's own socket is read and written
- * without it.
+ * A userland proxy for one UDP port. It sends each reply from the address that the client sent to, because clients
+ * accept no other. Netty cannot set the source address of a datagram, so the listening socket is read and written
+ * directly.
  *
- * <p>Each client has a socket of its own towards the target, by which answers are known. It is forgotten
- * {@link #SILENCE_SECONDS} after the last packet. All of this runs on one event loop.
+ * <p>Each client gets its own socket to the target, which identifies its replies. The socket is closed
+ * {@link #SILENCE_SECONDS} after the last packet. Everything runs on one event loop.
  */
 final class PacketRelay implements EpollIoHandle, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(PacketRelay.class);
@@ -55,10 +55,10 @@ final class PacketRelay implements EpollIoHandle, Closeable {
     private final Map<Ends, ChannelFuture> clients = new HashMap<>();
 
     /**
-     * Begins to pass on.
+     * Starts forwarding.
      *
-     * @param descriptor of a socket, which is closed with this
-     * @param connect makes a socket towards the target, with who takes its answers
+     * @param descriptor the listening socket, which is closed with this
+     * @param connect opens a socket to the target, with the handler for its replies
      */
     PacketRelay(int descriptor, IoEventLoop loop, int clientsMax, Function<ChannelHandler, ChannelFuture> connect)
             throws IOException {
@@ -87,7 +87,7 @@ final class PacketRelay implements EpollIoHandle, Closeable {
                 passOn(received.get());
             }
         } catch (IOException e) {
-            LOG.debug("a packet is lost: {}", e.getMessage());
+            LOG.debug("port relay: dropped a UDP packet: {}", e.getMessage());
         }
     }
 
@@ -106,7 +106,7 @@ final class PacketRelay implements EpollIoHandle, Closeable {
         });
     }
 
-    /** Gives a client what the target says to it. */
+    /** Forwards the target's replies to one client. */
     private final class Answers extends ChannelInitializer<DatagramChannel> {
         private final Ends client;
 

@@ -32,13 +32,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes on what comes to a port of the host and cannot be translated by the kernel: from clients with IPv6 to what has
- * only IPv4, and from the host's own {@code [::1]}.
+ * A userland proxy for a host port, for traffic that kernel NAT cannot handle: from IPv6 clients to IPv4-only targets,
+ * and from the host's own {@code [::1]}.
  *
- * <p>Threads: any; the bytes are moved by one thread for all relays, which starts with the first.
+ * <p>Thread-safe. One thread, started with the first relay, moves the data of all relays.
  *
- * <p>Bounds: {@link #CONNECTIONS_MAX} connections, and as many clients that send packets, at each port. More
- * connections are closed, more packets are lost.
+ * <p>Each port allows {@link #CONNECTIONS_MAX} TCP connections or UDP clients. Excess connections are closed, and
+ * packets from excess clients are dropped.
  */
 public final class PortRelay implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(PortRelay.class);
@@ -97,12 +97,12 @@ public final class PortRelay implements Closeable {
                 .connect(target);
     }
 
-    /** Lets what comes from now on go elsewhere. */
+    /** Changes the target for new connections. */
     public void leadTo(InetSocketAddress next) {
         target = next;
     }
 
-    /** Makes a socket in the host's namespace. */
+    /** Creates a socket in the host's namespace. */
     private <T> T socket(Supplier<T> constructor) {
         try {
             return host.run(constructor::get);
@@ -144,13 +144,13 @@ public final class PortRelay implements Closeable {
                         }
                         connected.channel().read();
                     } else {
-                        LOG.debug("{} does not answer: {}", target, String.valueOf(connected.cause()));
+                        LOG.debug("port relay: failed to connect to {}: {}", target, String.valueOf(connected.cause()));
                         var _ = client.close();
                     }
                 });
     }
 
-    /** One direction of a connection: reads on when what was read has left. */
+    /** Forwards one direction of a connection, and reads again only after the previous write has completed. */
     private static final class Half extends ChannelInboundHandlerAdapter {
         private final Channel other;
 

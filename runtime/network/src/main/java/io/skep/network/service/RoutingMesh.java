@@ -36,35 +36,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The published ports of this host: what comes there goes to a task, on whichever node it is, and the task sees who it
- * came from.
+ * Publishes ingress ports on this node and load-balances their connections to tasks on any node. Tasks see the client's
+ * source address.
  *
  * <pre>
- * client → node A: port 8080 becomes 250.0.0.5:8080 (its task's address in the ingress network is 10.0.0.5)
- *        → tunnel of the hosts → node B: becomes the task's address at the bridge there, and its own port
- * task   → node B: as the connection came from A, back into the tunnel → node A → client
+ * client → node A: DNAT from port 8080 to 250.0.0.5:8080 (for the task with ingress address 10.0.0.5)
+ *        → VXLAN tunnel → node B: DNAT to the task's gateway bridge address and target port
+ * task   → node B: the connection came from A, so back into the tunnel → node A → client
  * </pre>
  *
- * Behind the tunnel each task has an address of its own, out of a range that no network uses: those of the ingress
- * network may be those of somebody's LAN. A connection's mark tells which host it came from, and there is a route back
- * to each.
+ * <p>In the tunnel each task has an address from a reserved range, because the ingress subnet may overlap with a LAN.
+ * The connection mark identifies the node that a connection came from, and selects the return route.
  *
- * <p>A client may use one port of its own towards two hosts at a time, and be sent to one task by both: what came from
- * different hosts is told apart by zones of the kernel's connections, which then gives one of them another port.
+ * <p>A client may use one source port for two nodes at once, and both may choose the same task. Conntrack zones keep
+ * the connections from different nodes apart, and the kernel then remaps the port of one.
  *
- * <p>What comes for a task that this host does not know yet, or no longer, is dropped: the kernel would remember for as
- * long as the client tries that it goes nowhere.
+ * <p>Packets for a task that this node does not know yet, or any longer, are dropped. Otherwise conntrack would keep
+ * the untranslated entry for as long as the client retries.
  *
- * <p>A port that another process holds is left to it until it is free; other nodes still reach the tasks here.
+ * <p>A port that another process has bound is not published until it is free; other nodes still reach the tasks here.
  *
- * <p>Threads: any. Changes wait until the executor comes to them, and are made together.
+ * <p>Thread-safe. Changes are batched and applied on the executor.
  */
 final class RoutingMesh {
     private static final Logger LOG = LoggerFactory.getLogger(RoutingMesh.class);
 
     static final String LINK = "skep-mesh";
     private static final String TABLE = "skep_mesh";
-    private static final String WHERE = "published ports of services";
+    private static final String WHERE = "ingress ports";
 
     /** No network of a swarm has this one: managers count up from 4096. */
     private static final int IDENTIFIER = 0xfffffe;
@@ -95,7 +94,7 @@ final class RoutingMesh {
 
     private record Published(String name, List<Port> ports, List<Task> tasks) {}
 
-    /** What there is while this node is in the ingress network. */
+    /** The state of the mesh while this node is on the ingress network. */
     private static final class Joined {
         final Ingress ingress;
         final FilterTable rules;
@@ -181,7 +180,7 @@ final class RoutingMesh {
                 try {
                     update();
                 } catch (IOException e) {
-                    LOG.warn("Published ports do not lead to all their tasks: {}", e.getMessage());
+                    LOG.warn("routing mesh: failed to update published ports: {}", e.getMessage());
                 }
             });
         }
@@ -258,7 +257,7 @@ final class RoutingMesh {
         }
     }
 
-    /** Lets go of all that is in the kernel, which works on. */
+    /** Closes the sockets; the kernel state keeps working. */
     void close() throws IOException {
         kernel.lock();
         try {
@@ -281,12 +280,12 @@ final class RoutingMesh {
                         .filter(Subnet::isIpv4)
                         .map(Subnet::network)
                         .findFirst()
-                        .orElseThrow(() -> new IOException("the bridge " + bridge + " has no IPv4 address"));
+                        .orElseThrow(() -> new IOException("bridge " + bridge + " has no IPv4 address"));
             }
         });
     }
 
-    /** Makes the kernel do what was told. */
+    /** Applies the desired state to the kernel. */
     private void update() throws IOException {
         kernel.lock();
         try {
@@ -370,10 +369,10 @@ final class RoutingMesh {
     /**
      * The desired state of the kernel.
      *
-     * @param peers what the tunnel knows
-     * @param reached addresses that ports lead to
-     * @param enabled those of them that get new connections
-     * @param udpPorts published ports that lead to a task
+     * @param peers neighbor and FDB entries of the tunnel
+     * @param reached DNAT target addresses
+     * @param enabled the targets that get new connections
+     * @param udpPorts published UDP ports that have an enabled task
      */
     private record Wanted(
             List<HostTunnel.MarkedRoute> routes,
@@ -444,8 +443,8 @@ final class RoutingMesh {
                 if (differences.inventory(host).link(LINK).isPresent()) {
                     differences.add(
                             WHERE,
-                            "the link " + LINK + " is left over: this node is in no swarm",
-                            "take it away: ip link delete " + LINK);
+                            "interface " + LINK + " is stale: this node is not part of a swarm",
+                            "delete it: ip link delete " + LINK);
                 }
                 return;
             }
@@ -464,7 +463,7 @@ final class RoutingMesh {
         Differences differences = comparison.differences();
         Wanted wanted = there.applied;
         if (there.unknown) {
-            differences.add(WHERE, "the last change of the routing mesh failed", Differences.RESTART_ENGINE);
+            differences.add(WHERE, "the last routing mesh update failed", Differences.RESTART_ENGINE);
         }
         comparison.compare(
                 WHERE,
@@ -484,7 +483,7 @@ final class RoutingMesh {
         for (HostTunnel.MarkedRoute route : wanted.routes()) {
             String problem = route.mark() == HAIRPIN_MARK
                     ? "tasks cannot reach the published ports of tasks on this node"
-                    : "answers to clients that come by node " + Subnet.text(end(wanted, route)) + " have no way back";
+                    : "no return route for connections through node " + Subnet.text(end(wanted, route));
             if (!marks.remove(route.mark())) {
                 differences.add(WHERE, problem + " (ip rule " + ROUTES + ")", Differences.RESTART_ENGINE);
             } else if (!route.gateway().equals(gateways.get(route.mark()))) {
@@ -494,7 +493,7 @@ final class RoutingMesh {
         for (int mark : marks) {
             differences.add(
                     WHERE,
-                    "a rule for routes is left over (ip rule " + ROUTES + ", mark 0x" + Integer.toHexString(mark) + ")",
+                    "stale routing rule (ip rule " + ROUTES + ", mark 0x" + Integer.toHexString(mark) + ")",
                     Differences.RESTART_ENGINE);
         }
     }
@@ -595,7 +594,7 @@ final class RoutingMesh {
         }
     }
 
-    /** Lets those come to other tasks who have had no answer from these so far. */
+    /** Deletes unreplied conntrack entries for these tasks, so that retransmissions reach another task. */
     void endUnanswered(Set<InetAddress> tasks) {
         List<Translated> kinds = new ArrayList<>();
         for (InetAddress task : tasks) {
@@ -605,7 +604,7 @@ final class RoutingMesh {
         try {
             end(kinds);
         } catch (IOException e) {
-            LOG.warn("Some who ask for published ports wait for tasks that are gone: {}", e.getMessage());
+            LOG.warn("routing mesh: failed to delete conntrack entries for unreachable tasks: {}", e.getMessage());
         }
     }
 
@@ -618,7 +617,7 @@ final class RoutingMesh {
         return behind(ingress, BEHIND_TUNNEL);
     }
 
-    /** Returns the address that somebody has behind the tunnel, out of one of several ranges for this host alone. */
+    /** Maps an address into one of the reserved /8 ranges that the mesh uses. */
     static InetAddress behind(InetAddress address, int range) {
         int number = number(address);
         try {
@@ -629,7 +628,7 @@ final class RoutingMesh {
         }
     }
 
-    /** Returns the hardware address of a host in the tunnel. */
+    /** Returns the MAC address of a host in the tunnel. */
     private static String hardware(InetAddress tunnelEnd) {
         int number = number(tunnelEnd);
         return "02:5b:%02x:%02x:%02x:%02x"

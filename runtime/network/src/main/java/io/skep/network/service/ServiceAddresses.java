@@ -31,20 +31,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The addresses of services within the containers of this node: each container's own namespace sends what goes there to
- * one of the tasks, so that these see who it came from.
+ * Load-balances service virtual IPs inside the containers of this node. DNAT happens in each container's own namespace,
+ * so tasks see the client's source address.
  *
- * <p>Changes wait until the executor comes to them, and then go to each container together. No more can wait than there
- * are services.
+ * <p>Changes are batched on the executor and applied to all containers. At most one change is pending for each service.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 final class ServiceAddresses {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceAddresses.class);
 
     private record Service(String network, InetAddress address) {}
 
-    /** A container, with what its rules say. */
+    /** A container and the rules applied in it. */
     private static final class Attached {
         final Attachment attachment;
         final Map<Service, List<Backend>> known = new HashMap<>();
@@ -71,10 +70,8 @@ final class ServiceAddresses {
     private Set<Service> changed = new LinkedHashSet<>();
 
     /**
-     * Knows no service yet.
-     *
-     * @param six whether it is for the IPv6 addresses of services
-     * @param executor makes the changes in the kernel
+     * @param six whether it handles IPv6 virtual IPs
+     * @param executor applies the changes to the kernel
      */
     ServiceAddresses(boolean six, Executor executor) {
         this.six = six;
@@ -136,7 +133,7 @@ final class ServiceAddresses {
         }
     }
 
-    /** Lets those come to other tasks who have had no answer from these so far. */
+    /** Deletes unreplied conntrack entries for these tasks, so that retransmissions reach another task. */
     void endUnanswered(String network, Set<InetAddress> tasks) {
         kernel.lock();
         try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -153,7 +150,10 @@ final class ServiceAddresses {
                 try {
                     end(attached, kinds);
                 } catch (IOException e) {
-                    LOG.warn("Container {} waits for tasks that are gone: {}", container, e.getMessage());
+                    LOG.warn(
+                            "load balancer: failed to delete conntrack entries for unreachable tasks in container {}: {}",
+                            container,
+                            e.getMessage());
                 }
             }));
         } finally {
@@ -196,7 +196,10 @@ final class ServiceAddresses {
                     try {
                         update(attached, all, false);
                     } catch (IOException e) {
-                        LOG.warn("Container {} does not learn where services are: {}", container, e.getMessage());
+                        LOG.warn(
+                                "load balancer: failed to update the virtual IP rules of container {}: {}",
+                                container,
+                                e.getMessage());
                     }
                 }));
             }
@@ -285,7 +288,7 @@ final class ServiceAddresses {
                 });
     }
 
-    /** Names what is other in containers than what was told. */
+    /** Compares the rules in the containers with the desired state. */
     void compare(FilterComparison comparison) throws IOException {
         kernel.lock();
         try {
@@ -308,7 +311,7 @@ final class ServiceAddresses {
                     rules.put(service.address(), enabled(services.getOrDefault(service, List.of())), false);
                 }
                 comparison.compare(
-                        "addresses of services in " + comparison.differences().container(container.getKey()),
+                        "virtual IPs in " + comparison.differences().container(container.getKey()),
                         attachment.namespace(),
                         (six ? "ip6 " : "ip ") + AddressRules.TABLE,
                         draft -> draft.run(() -> {

@@ -12,25 +12,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node is told of services, so that their addresses and published ports lead to tasks. Whoever knows managers
- * and other nodes tells it; it asks nobody.
+ * The service load balancer of one node, for virtual IPs and ingress ports. The caller pushes the desired state from
+ * the managers and from gossip.
  *
- * <p>Each call says how something is from now on, and may say the same again. Connections that stand go on unless their
- * task is gone. A task that shall get no new ones is told as not enabled first, and left out when it has ended.
+ * <p>Each call is idempotent and replaces the previous state. Established connections continue unless their task is
+ * removed. To drain a task, first pass it as disabled, then omit it once it has stopped.
  *
- * <p>Threads: any. What is told of services returns at once and is in the kernel soon after, many changes together.
+ * <p>Thread-safe. Service updates return immediately, and reach the kernel soon after in batches.
  */
 public interface ServiceNetwork extends AutoCloseable {
     /**
-     * A task or container behind a service's address.
+     * A task or container behind a virtual IP.
      *
-     * @param address in the same network
+     * @param address its address on the same network
      * @param enabled whether it gets new connections
      */
     record Backend(InetAddress address, boolean enabled) {}
 
     /**
-     * A port that every node has for a service.
+     * An ingress port, which every node publishes.
      *
      * @param protocol tcp, udp or sctp
      * @param target port of the tasks
@@ -38,11 +38,11 @@ public interface ServiceNetwork extends AutoCloseable {
     record Port(String protocol, int published, int target) {}
 
     /**
-     * A container of this node.
+     * A container on this node.
      *
-     * @param networks whose services it may reach by their addresses
-     * @param ingress its address in the ingress network, if it is there
-     * @param ports which other nodes reach at that address by their published numbers; all others are closed there
+     * @param networks the networks whose virtual IPs it may reach
+     * @param ingress its address on the ingress network, if it has one
+     * @param ports the published ports that other nodes reach at that address; all others are blocked there
      */
     record Attachment(
             NetworkNamespace namespace,
@@ -61,21 +61,21 @@ public interface ServiceNetwork extends AutoCloseable {
     /** Forgets a container, whose namespace may be gone. */
     void detach(String container);
 
-    /** Tells who is behind an address of a network; with nobody enabled, it refuses connections. */
+    /** Sets the backends of a virtual IP. Without an enabled one, it refuses connections. */
     void service(String network, InetAddress address, Collection<Backend> backends);
 
     void removeService(String network, InetAddress address);
 
     /**
-     * This node's place in the ingress network.
+     * This node's attachment to the ingress network.
      *
-     * @param address its own one there, with the network's prefix
-     * @param tunnelEnd its address for packets between nodes
-     * @param tunnelPort UDP port of those packets
-     * @param bridge name of the bridge by which containers in overlay networks reach the outside
-     * @param balancer a namespace that is in the ingress network with {@code address}: by it, tasks on stock engines
-     *     are reached; nothing while there is none
-     * @param encrypted whether packets between nodes go through IPsec
+     * @param address its address on that network, with the prefix length
+     * @param tunnelEnd its data path address
+     * @param tunnelPort the data path UDP port
+     * @param bridge name of the gateway bridge
+     * @param balancer the namespace that has {@code address} on the ingress network, used to reach tasks on Docker
+     *     Engines; null while there is none
+     * @param encrypted whether traffic between nodes goes through IPsec
      */
     record Ingress(
             Subnet address,
@@ -95,24 +95,24 @@ public interface ServiceNetwork extends AutoCloseable {
         }
     }
 
-    /** Begins to publish ports on this node, with what it is told of them before or after. */
+    /** Starts the routing mesh on this node. Services may be published before or after. */
     void joinIngress(Ingress ingress) throws IOException;
 
-    /** Publishes nothing any more and takes all of it away. */
+    /** Stops the routing mesh and removes its kernel state. */
     void leaveIngress() throws IOException;
 
     /** Sets the other nodes that run Skep: the advertised address of each, by its tunnel end. */
     void peers(Map<InetAddress, InetAddress> advertised);
 
-    /** Where a task is. */
+    /** The location of a task. */
     sealed interface Place {
-        /** On this node, with this address at the bridge to the outside. */
+        /** On this node, with this address on the gateway bridge. */
         record Here(InetAddress address) implements Place {}
 
         /** On another node that runs Skep. */
         record Peer(InetAddress tunnelEnd) implements Place {}
 
-        /** On a stock engine, which is reached through the ingress network only. */
+        /** On a Docker Engine, which is reachable only through the ingress network. */
         record Stock() implements Place {}
     }
 
@@ -124,27 +124,27 @@ public interface ServiceNetwork extends AutoCloseable {
      */
     record Task(InetAddress address, boolean enabled, Place place) {}
 
-    /** Tells the ports of a service and its tasks on all nodes; without an enabled one, they refuse connections. */
+    /** Sets a service's ports and its tasks on all nodes. Without an enabled task, the ports refuse connections. */
     void publish(String service, String name, List<Port> ports, Collection<Task> tasks);
 
     /** Frees the ports of a service. */
     void unpublish(String service);
 
-    /** Names what is other in the kernel than it follows from what was told. */
+    /** Compares the kernel with the desired state. */
     void compare(FilterComparison comparison) throws IOException;
 
     /**
-     * Tells that tasks do not answer; they have been told as not enabled. Connections to them that nobody has answered
-     * yet end, so that who asks again comes to others.
+     * Deletes unreplied connections to unreachable tasks, so that retries reach other ones. The tasks must already be
+     * disabled.
      *
-     * @param network whose addresses these are; nothing for the ingress network
+     * @param network the network of these addresses; null for the ingress network
      */
     void silent(@Nullable String network, Set<InetAddress> tasks);
 
-    /** Does something when the kernel does all that was told so far. */
+    /** Runs a callback once all previous changes have been applied to the kernel. */
     void whenDone(Runnable work);
 
-    /** Ends the work of this process; what is in the kernel stays and works on. */
+    /** Stops this process's threads and sockets; the kernel state keeps working. */
     @Override
     void close() throws IOException;
 }

@@ -17,10 +17,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The way from this host to tasks on stock engines: into a namespace that is in the ingress network, and on from there
- * with this node's address in it. These tasks answer nobody else by that network, so they do not see who asks.
+ * Routes ingress traffic from this host to tasks on Docker Engines, through a namespace on the ingress network that
+ * masquerades it with this node's ingress address. These tasks reply through that network only to addresses on it, so
+ * they do not see the client's address.
  *
- * <p>The same namespace is the detour for hairpin connections: from a container at the gateway bridge to a published
+ * <p>The same namespace is the detour for hairpin connections: from a container on the gateway bridge to a published
  * port of another one there. With br_netfilter the kernel bridges such packets after DNAT instead of routing them, and
  * the bridge's ports are isolated. So the host routes them to the namespace, which sends them back to an alias of their
  * destination; the host translates the alias and routes them into the bridge.
@@ -73,7 +74,7 @@ final class StockTasks {
         return new Subnet(RoutingMesh.behind(gateway.address(), ALIASES), gateway.length());
     }
 
-    /** Makes the way, whatever is there of it. */
+    /** Creates or restores the interfaces, routes and rules. */
     void connect() throws IOException {
         bridges.make(LINK, List.of(HERE), MTU, true);
         bridges.unplug(CABLE.hostLink());
@@ -119,7 +120,7 @@ final class StockTasks {
         var _ = Programs.run(namespace, rules, "nft", "-f", "-");
     }
 
-    /** Names what is other in the kernel than {@link #connect} made it. */
+    /** Compares the kernel with the state that {@link #connect} creates. */
     void compare(FilterComparison comparison) throws IOException {
         Differences differences = comparison.differences();
         Inventory there = differences.inventory(host);
@@ -130,11 +131,11 @@ final class StockTasks {
                     .isEmpty()) {
                 differences.add(
                         WHERE,
-                        "the link " + CABLE.hostLink() + " is missing, down or not in the bridge " + LINK,
+                        "interface " + CABLE.hostLink() + " is missing, down or not attached to bridge " + LINK,
                         Differences.RESTART_ENGINE);
             }
             if (!there.routes(behind(), BALANCER)) {
-                differences.add(WHERE, "the route to " + behind() + " is missing", Differences.RESTART_ENGINE);
+                differences.add(WHERE, "route to " + behind() + " is missing", Differences.RESTART_ENGINE);
             }
             differences.compareSysctl(host, WHERE, SOURCE_CHECK, RoutingMesh.LOOSE_SOURCE_CHECK);
         }

@@ -105,7 +105,7 @@ class EpollRegistrationTest {
         assertTrue(used.toMillis() < 30, () -> "the event loop used " + used + " of 300 ms");
     }
 
-    /** Keeps what comes until the other side has ended its sending. */
+    /** Collects the received data until the peer shuts down its output. */
     private static final class Reader extends SimpleChannelInboundHandler<ByteBuf> {
         private final ByteArrayOutputStream all = new ByteArrayOutputStream();
         private final CompletableFuture<byte[]> whole;

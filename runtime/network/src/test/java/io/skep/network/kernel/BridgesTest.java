@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bridges and cables in the real kernel, in a host that is a namespace of the test. */
+/** Tests bridges and veth pairs against the real kernel, with a network namespace as the host. */
 @Timeout(60)
 final class BridgesTest {
     @TempDir
@@ -92,7 +92,7 @@ final class BridgesTest {
         bridges.makeVlan("uplink");
         assertThatThrownBy(() -> bridges.makeVlan("eth7.50")).hasMessageContaining("eth7");
         if (!run(lan, "ip", "-o", "link").contains("u0.50")) {
-            assertThatThrownBy(() -> bridges.makeVlan("uplink.50")).hasMessageContaining("no VLANs");
+            assertThatThrownBy(() -> bridges.makeVlan("uplink.50")).hasMessageContaining("no VLAN support");
             return;
         }
         bridges.makeVlan("uplink.50");
@@ -114,7 +114,7 @@ final class BridgesTest {
         Branches.Branch branch = new Branches.Branch("uplink", Branches.IPVLAN, 1, 0, "eth0", "", addresses, 0);
         run(host, "ip", "link", "add", "link", "uplink", "name", "probe", "type", "ipvlan", "mode", "l3");
         if (!run(host, "ip", "-o", "link").contains("probe")) {
-            assertThatThrownBy(() -> Branches.add(host, container, branch)).hasMessageContaining("kind ipvlan");
+            assertThatThrownBy(() -> Branches.add(host, container, branch)).hasMessageContaining("no ipvlan support");
             return;
         }
         run(host, "ip", "link", "delete", "probe");
@@ -132,7 +132,7 @@ final class BridgesTest {
         NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
         Branches.Branch branch = new Branches.Branch("uplink", Branches.MACVLAN, 4, 0, "eth0", "", List.of(), 0);
         assertThatThrownBy(() -> Branches.add(host, container, branch))
-                .hasMessageContaining("the link uplink cannot be shared as macvlan: it is part of a bridge");
+                .hasMessageContaining("cannot use uplink as macvlan parent: it is a bridge port");
     }
 
     @Test
@@ -171,7 +171,7 @@ final class BridgesTest {
                 .doesNotContain("172.24.0.1");
         assertThatThrownBy(() -> bridges.make("other0", List.of(), 0, true))
                 .hasMessageContaining("other0")
-                .hasMessageContaining("which Skep did not make");
+                .hasMessageContaining("was not created by Skep");
         bridges.delete("other0");
         bridges.deleteOthers(Set.of("skep0"));
         assertThat(bridges.linkNames()).containsExactlyInAnyOrder("lo", "other0", "skep0");

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rules in the real kernel, in a host that is a namespace of the test; what they do is tested with containers. */
+/**
+ * Tests the rules against the real kernel, with a network namespace as the host. Container tests cover their effect.
+ */
 @Timeout(60)
 final class FirewallTest {
     @TempDir
@@ -194,8 +196,8 @@ final class FirewallTest {
             Firewall firewall = new Firewall(host, "skep_test", FirewallTest::rules);
             firewall.apply();
             assertThat(firewall.warning())
-                    .startsWith("The firewall of this host cuts containers off, in the chain inet theirs forward")
-                    .contains("let the interfaces skep0, br-inside, skep-mesh through there");
+                    .startsWith("the host firewall blocks container traffic in nftables chain inet theirs forward")
+                    .contains("allow the interfaces skep0, br-inside, skep-mesh there");
             owner.destroy();
             while (run("nft", "list", "chains").contains("policy drop")) {
                 Thread.onSpinWait();
@@ -211,8 +213,8 @@ final class FirewallTest {
     @Test
     void whatNftRefusesIsSaid() {
         assertThatThrownBy(() -> new Firewall.Bridge("a b", List.of(), false, true))
-                .hasMessage("no bridge can be called \"a b\"");
+                .hasMessage("invalid bridge name \"a b\": expected 1 to 15 letters, digits or characters from _.:@+-");
         Firewall firewall = new Firewall(host, "a b", () -> new Firewall.Rules(List.of(), List.of(), List.of()));
-        assertThatThrownBy(firewall::apply).hasMessageContaining("nft refuses the rules");
+        assertThatThrownBy(firewall::apply).hasMessageContaining("nft failed:");
     }
 }

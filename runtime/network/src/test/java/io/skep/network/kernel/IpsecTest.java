@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What encrypts packets between hosts: its messages are those that the program ip of iproute2 sends for the states and
- * policies of a Docker Engine, and where the kernel has ESP two hosts talk with them.
+ * Checks that the XFRM messages equal those that iproute2 sends for a Docker Engine's states and policies, and that two
+ * hosts communicate with them if the kernel supports ESP.
  */
 @Timeout(120)
 final class IpsecTest {

@@ -31,7 +31,7 @@ final class PortReservationsTest {
             int port = other.getLocalPort();
             assertThatThrownBy(() -> reservations.hold("tcp", List.of(loopback), port, port))
                     .hasMessage("failed to bind host port 127.0.0.1:" + port
-                            + "/tcp: address already in use by a container or service of this node that publishes it");
+                            + "/tcp: address already in use by a container or service on this node that publishes it");
         }
     }
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The name server of a container in the real kernel. */
+/** Tests the embedded DNS server in a real network namespace. */
 @Timeout(60)
 final class DnsServerTest {
     private static final class OneName implements DnsServer.Names {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The name server for the LAN, at addresses of the loopback. */
+/** Tests the LAN DNS server on loopback addresses. */
 @Timeout(60)
 final class LanNameServerTest {
     private static final InetAddress HERE = Subnet.address("127.0.0.1");
@@ -173,7 +173,7 @@ final class LanNameServerTest {
     @Test
     void whoHasThePortIsNamed() throws IOException {
         Optional<String> holder = PortHolder.find("udp", new InetSocketAddress(HERE, port));
-        assertThat(holder).contains("a container or service of this node that publishes it");
+        assertThat(holder).contains("a container or service on this node that publishes it");
         server.listen(List.of());
         assertThat(PortHolder.find("udp", new InetSocketAddress(HERE, port))).isEmpty();
         Process other = new ProcessBuilder("busybox", "httpd", "-f", "-p", "127.0.0.1:" + port).start();

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two nodes of one cluster, on hosts that are namespaces of the test with a cable between them. */
+/** Tests two cluster nodes in network namespaces that are connected by a veth pair. */
 @Timeout(60)
 final class ClusterNetworksTest {
     private static final OverlayNetwork WEB = network("web0000000000000000000000", "web", "10.0.1.1/24", 4097, false);
@@ -284,13 +284,13 @@ final class ClusterNetworksTest {
         NetworkNamespace.create(folder.resolve("a/overlay-gone"));
         assertThat(differences(ofX, new GivenAddress(WEB.id(), Subnet.address("10.0.1.4"), "shop.3", true)))
                 .containsExactlyInAnyOrder(
-                        "10.0.1.3 cannot be reached: the kernel does not know that it is at node 192.0.2.2",
-                        "the link left is left over: no container has its other end",
-                        "the link eth0 has not the address 10.0.1.2/24",
-                        "a network that no container of this node is in is left over (" + folder + "/a/overlay-gone)",
-                        "names lead to shop.y (10.0.1.3), which managers do not know",
-                        "shop.3 (10.0.1.4) runs, but its node has not told this one: neither names nor services lead to"
-                                + " it");
+                        "10.0.1.3 is unreachable: no neighbor or FDB entry points to node 192.0.2.2",
+                        "interface left is stale: no container uses it",
+                        "interface eth0 is missing address 10.0.1.2/24",
+                        "stale namespace of a network without local containers (" + folder + "/a/overlay-gone)",
+                        "DNS resolves shop.y (10.0.1.3), which is unknown to the managers",
+                        "shop.3 (10.0.1.4) is running, but its node has not announced it: it is missing from DNS and"
+                                + " load balancing");
     }
 
     private List<String> differences(GivenAddress... given) throws IOException {

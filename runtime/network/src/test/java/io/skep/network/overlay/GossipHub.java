@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Nodes that hear of each other at once, within one process. */
+/** An in-process gossip fake that delivers updates synchronously. */
 final class GossipHub {
     private final List<Node> nodes = new ArrayList<>();
     private int number;

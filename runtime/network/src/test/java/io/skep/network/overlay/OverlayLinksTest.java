@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One overlay over two hosts, which are namespaces of the test with a cable between them. */
+/** Tests an overlay network across two network namespaces that are connected by a veth pair. */
 @Timeout(60)
 final class OverlayLinksTest {
     private static final OverlayNetwork NETWORK = new OverlayNetwork(

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Answers for all hosts but those that are said to be dead. */
+/** A fake pinger for which all hosts reply, except those marked as dead. */
 final class ToldEcho implements Echo {
     private final Set<InetAddress> dead;
     private final Map<InetAddress, Integer> asked;

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers what it is told of services. */
+/** A fake service load balancer that records its desired state. */
 final class ToldServices implements ServiceNetwork {
     final Map<InetAddress, Set<Backend>> backends = new ConcurrentHashMap<>();
     final Map<String, Set<Task>> published = new ConcurrentHashMap<>();

@@ -22,7 +22,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Network namespaces that play hosts and containers, with servers in them that say who asked whom. */
+/**
+ * Network namespaces that act as hosts and containers, with servers that report their name and the client's address.
+ */
 final class Machines implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 5_000;
 
@@ -148,7 +150,7 @@ final class Machines implements AutoCloseable {
         }
     }
 
-    /** A connection on which a server answers. */
+    /** A TCP connection to a test server. */
     static final class Connection implements AutoCloseable {
         private final Socket socket;
         private final BufferedReader in;

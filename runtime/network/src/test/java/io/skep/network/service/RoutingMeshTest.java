@@ -42,8 +42,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Published ports in the real kernel: two hosts in a LAN that has the addresses of the ingress network, a client beside
- * them, and on each host a task at the bridge to the outside, with the same address there.
+ * Tests ingress ports against the real kernel: two hosts and a client on a LAN that overlaps the ingress subnet, and
+ * one task on each host, both with the same gateway bridge address.
  */
 @Timeout(60)
 final class RoutingMeshTest {
@@ -481,11 +481,11 @@ final class RoutingMeshTest {
         machines.run("a", "ip neighbour add 250.0.0.9 lladdr 02:5b:0a:00:00:09 dev skep-mesh nud permanent");
         assertThat(differences())
                 .contains(
-                        "\"oifname \"skep-mesh\" tcp flags syn tcp option maxseg size set rt mtu\" is missing in the chain"
+                        "\"oifname \"skep-mesh\" tcp flags syn tcp option maxseg size set rt mtu\" is missing from chain"
                                 + " forward (nftables, table ip skep_mesh)",
-                        "answers to clients that come by node 10.0.0.2 have no way back (ip rule 5170)",
-                        "250.0.0.102 cannot be reached: the kernel does not know that it is at node 10.0.0.2",
-                        "the kernel still looks for 250.0.0.9 at another node, where nobody has it");
+                        "no return route for connections through node 10.0.0.2 (ip rule 5170)",
+                        "250.0.0.102 is unreachable: no neighbor or FDB entry points to node 10.0.0.2",
+                        "stale neighbor entry for 250.0.0.9");
         a.leave();
         assertThat(differences()).isEmpty();
     }

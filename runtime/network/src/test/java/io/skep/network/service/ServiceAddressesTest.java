@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Service addresses in the real kernel: a client and three tasks, each in a namespace of its own, at one bridge. */
+/** Tests virtual IPs against the real kernel: a client and three tasks on one bridge, each in its own namespace. */
 @Timeout(60)
 final class ServiceAddressesTest {
     private static final String SERVICE = "10.9.0.100";

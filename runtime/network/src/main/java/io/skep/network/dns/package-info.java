@@ -1,0 +1,5 @@
+/** DNS servers: the embedded server of each container, and the server for the LAN. */
+@NullMarked
+package io.skep.network.dns;
+
+import org.jspecify.annotations.NullMarked;

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>containerd</artifactId>
-  <description>The calls to containerd, and its process.</description>
+  <description>The containerd client and the managed containerd process.</description>
 
   <dependencies>
     <dependency>
@@ -62,7 +62,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- What the tests of other rooms are made with. It is packed in any build, as Maven asks for it in any. -->
+        <!-- Fixtures for the tests of other modules. Always packaged, because Maven always resolves the test jar. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>

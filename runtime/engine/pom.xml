@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>engine</artifactId>
-  <description>The life of containers, on containerd.</description>
+  <description>The container engine: lifecycle, logs, volumes and build support on containerd.</description>
 
   <dependencies>
     <dependency>
@@ -49,7 +49,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- What the tests of other rooms are made with. It is packed in any build, as Maven asks for it in any. -->
+        <!-- Fixtures for the tests of other modules. Always packaged, because Maven always resolves the test jar. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -59,7 +59,7 @@
             <configuration>
               <skip>false</skip>
               <includes>
-                <include>io/skep/engine/TestEngine*</include>
+                <include>io/skep/engine/**/TestEngine*</include>
               </includes>
             </configuration>
           </execution>

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>task</artifactId>
-  <description>The tasks of a swarm as containers.</description>
+  <description>Runs swarm tasks as containers.</description>
 
   <dependencies>
     <dependency>

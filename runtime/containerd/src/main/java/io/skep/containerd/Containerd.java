@@ -30,10 +30,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The connections to containerd over its unix socket, for one of its namespaces.
+ * A client for one containerd namespace, connected over containerd's unix socket.
  *
- * <p>They are made anew by themselves, so this object outlives a restart of containerd; calls that were under way then
- * fail with UNAVAILABLE. Blocking stubs are for virtual threads.
+ * <p>It reconnects automatically and so outlives a containerd restart; calls in flight at that time fail with
+ * UNAVAILABLE. The blocking stubs are meant for virtual threads.
  */
 public final class Containerd implements AutoCloseable {
     private static final Metadata.Key<String> NAMESPACE =
@@ -113,7 +113,7 @@ public final class Containerd implements AutoCloseable {
         return LeasesGrpc.newBlockingStub(channel);
     }
 
-    /** Returns what a call answers, or nothing when containerd does not know what it is about. */
+    /** Returns the result of a call, or empty if it fails with NOT_FOUND. */
     public static <T> Optional<T> found(Supplier<T> call) {
         try {
             return Optional.of(call.get());

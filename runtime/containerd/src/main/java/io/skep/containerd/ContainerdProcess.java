@@ -17,11 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A containerd that the engine starts for itself and starts again when it dies.
+ * A containerd process that the engine starts, supervises and restarts when it exits.
  *
- * <p>It lives under the engine's folders and has a socket of its own, so that it meets no other containerd of the host.
- * It is left running when the engine is killed, as are the containers: the next engine finds its pid and takes it over.
- * A clean stop of the engine ends it; containers do not notice, they belong to their shims.
+ * <p>It uses the engine's directories and its own socket, so it does not conflict with another containerd on the host.
+ * If the engine is killed, it keeps running, as do the containers; the next engine finds its pid and adopts it. A clean
+ * engine shutdown stops it. Containers are unaffected, because they belong to their shims.
  */
 public final class ContainerdProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerdProcess.class);
@@ -123,11 +123,11 @@ public final class ContainerdProcess implements AutoCloseable {
             byte[] line = Files.readAllBytes(Path.of("/proc", Long.toString(pid), "cmdline"));
             if (new String(line, StandardCharsets.UTF_8)
                     .contains(folder.resolve("containerd.toml").toString())) {
-                LOG.info("Taking over the containerd with pid {} that was left running", pid);
+                LOG.info("containerd: adopting running process, pid={}", pid);
                 return ProcessHandle.of(pid).orElse(null);
             }
         } catch (NumberFormatException | IOException e) {
-            LOG.debug("no containerd was left running: {}", e.getMessage());
+            LOG.debug("containerd: no running process to adopt: {}", e.getMessage());
         }
         return null;
     }
@@ -163,7 +163,7 @@ public final class ContainerdProcess implements AutoCloseable {
                 boolean healthy = System.nanoTime() - startedNanos > HEALTHY_AFTER.toNanos();
                 pause = healthy ? RESTART_PAUSE_MIN : min(pause.multipliedBy(2), RESTART_PAUSE_MAX);
                 LOG.warn(
-                        "containerd ended and is started again in {} ms; its last words are in {}",
+                        "containerd: process exited, restarting in {} ms; see {}",
                         pause.toMillis(),
                         folder.resolve("containerd.log"));
                 Thread.sleep(pause);
@@ -174,9 +174,9 @@ public final class ContainerdProcess implements AutoCloseable {
                 }
             }
         } catch (InterruptedException e) {
-            LOG.debug("containerd is not watched any more");
+            LOG.debug("containerd: supervisor stopped");
         } catch (IOException e) {
-            LOG.error("containerd cannot be started: {}", e.getMessage());
+            LOG.error("containerd: failed to start: {}", e.getMessage());
         }
     }
 
@@ -206,7 +206,7 @@ public final class ContainerdProcess implements AutoCloseable {
                     .orTimeout(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         } catch (CompletionException e) {
-            LOG.warn("containerd does not end and is killed");
+            LOG.warn("containerd: process did not stop in time, killing it");
             now.destroyForcibly();
         }
     }

@@ -33,10 +33,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes of containers, as containerd and its shims run them.
+ * A client for containerd's task service, which runs container processes through shims.
  *
- * <p>An exec id that is empty stands for the first process. Methods block; failures come as {@link EngineException}s in
- * containerd's words.
+ * <p>An empty exec id means the init process. Methods block. Failures are {@link EngineException}s with containerd's
+ * message.
  */
 public final class ContainerdTasks {
     /** What is told of a process whose end nobody saw: as if it had been killed. */
@@ -62,13 +62,13 @@ public final class ContainerdTasks {
     }
 
     /**
-     * How a process ended.
+     * The exit status of a process.
      *
-     * @param code as a shell shows it: 128 and the signal when a signal killed it
+     * @param code as a shell reports it: 128 plus the signal number if a signal killed the process
      */
     public record Exit(int code, Instant at) {}
 
-    /** The named pipes of a process; empty paths for streams it has not. */
+    /** The FIFOs of a process. The path of an absent stream is empty. */
     public record Streams(String stdin, String stdout, String stderr, boolean terminal) {
         public static Streams of(Path folder, boolean stdin, boolean terminal) {
             return new Streams(
@@ -246,8 +246,8 @@ public final class ContainerdTasks {
         if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
                 || String.valueOf(e.getStatus().getDescription()).contains("context deadline exceeded")) {
             return EngineException.internal(
-                    "the runtime of the container did not answer within " + patience.toSeconds()
-                            + " s; see whether it, or a hook that it runs, waits for something",
+                    "container runtime did not respond within " + patience.toSeconds()
+                            + " s; check whether the runtime or one of its hooks is blocked",
                     e);
         }
         String description = e.getStatus().getDescription();

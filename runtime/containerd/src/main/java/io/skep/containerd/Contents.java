@@ -32,10 +32,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The blobs that containerd keeps: manifests, configurations and layers, each named by its digest.
+ * A client for containerd's content store: manifests, configs and layers, addressed by digest.
  *
- * <p>A blob is there as a whole or not at all: containerd compares digest and size before it takes a blob in, and keeps
- * what came of an upload that broke off under its reference, so that the next one goes on from there.
+ * <p>Writes are atomic: containerd verifies digest and size before it commits a blob. It keeps the data of an
+ * interrupted upload under the upload's reference, so that the next attempt can resume.
  */
 public final class Contents {
     private static final Logger LOG = LoggerFactory.getLogger(Contents.class);
@@ -152,10 +152,10 @@ public final class Contents {
         }
     }
 
-    /** What was stored. */
+    /** The digest and size of a stored blob. */
     public record Stored(String digest, long size) {}
 
-    /** Makes the bytes of a blob. */
+    /** Produces the bytes of a blob. */
     @FunctionalInterface
     public interface Source {
         /** Writes them, leaves the stream open, and returns the labels of the blob. */
@@ -339,7 +339,7 @@ public final class Contents {
             }
         } catch (StatusRuntimeException e) {
             throw new IOException(
-                    "content " + request.getDigest() + " cannot be read: "
+                    "failed to read content " + request.getDigest() + ": "
                             + e.getStatus().getDescription(),
                     e);
         } finally {

@@ -97,7 +97,7 @@ final class LayerVerifier {
         }
         Optional<Descriptor> blob = blobs.find(snapshot.getName());
         if (blob.isEmpty()) {
-            LOG.debug("layer {} is not verified: no image has its blob", snapshot.getName());
+            LOG.debug("skipping verification of layer {}: no image has its blob", snapshot.getName());
             return false;
         }
         try {

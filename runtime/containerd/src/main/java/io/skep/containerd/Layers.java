@@ -36,12 +36,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The root file systems of containers as stacks of snapshots, one for each layer of an image.
+ * Manages container root file systems as stacks of snapshots, one per image layer.
  *
- * <p>The snapshot of a layer is named by all the layers up to it (their chain id), so images that begin alike share
- * snapshots. A snapshot is there as a whole or not at all: a layer is unpacked under another name, compared with what
- * the image says it holds, synced to disk, and only then given its own. containerd does not sync by itself: 1.6 ignores
- * {@code sync_fs}, and no version syncs what a build commits. {@link LayerVerifier} repairs what was damaged anyway.
+ * <p>A layer's snapshot is named by its chain ID, so images with the same base layers share snapshots. Unpacking is
+ * atomic: a layer is extracted under a temporary name, verified against the image's diff ID, synced to disk, and only
+ * then committed. containerd does not sync by itself: 1.6 ignores {@code sync_fs}, and no version syncs what a build
+ * commits. {@link LayerVerifier} repairs layers that were damaged anyway.
  */
 public final class Layers {
     /** The label of a packed layer that holds its digest without compression. */
@@ -139,7 +139,7 @@ public final class Layers {
     public String unpack(List<Descriptor> layers, List<String> diffIds, Lease lease) throws IOException {
         if (layers.size() != diffIds.size()) {
             throw new IOException(
-                    "the image has " + layers.size() + " layers, but its configuration names " + diffIds.size());
+                    "invalid image: manifest has " + layers.size() + " layers, but config lists " + diffIds.size());
         }
         String top = chainId(diffIds);
         if (!top.isEmpty()) {
@@ -178,7 +178,7 @@ public final class Layers {
      * @param parent name of the snapshot below, or the empty name
      */
     public void unpack(Descriptor layer, String diffId, String parent, String name, Lease lease) throws IOException {
-        // One that is there may be somebody's who lets go of it in the next moment.
+        // An existing snapshot may belong to a lease that is about to be released.
         lease.keepSnapshot(snapshotter, name);
         if (has(name)) {
             verify(name, layer);
@@ -197,14 +197,14 @@ public final class Layers {
         try {
             String applied = apply(layer, mounts, lease);
             if (!applied.equals(diffId)) {
-                throw new IOException("layer " + layer.getDigest() + " holds " + applied
-                        + ", but the image's configuration names " + diffId);
+                throw new IOException("layer " + layer.getDigest() + " has diff ID " + applied
+                        + ", but the image config expects " + diffId);
             }
             commit(snapshots, key, name, mounts);
             committed = true;
         } catch (StatusRuntimeException e) {
             throw new IOException(
-                    "layer " + layer.getDigest() + " cannot be unpacked: "
+                    "failed to unpack layer " + layer.getDigest() + ": "
                             + e.getStatus().getDescription(),
                     e);
         } finally {
@@ -270,7 +270,7 @@ public final class Layers {
         }
     }
 
-    /** Returns how much room a snapshot takes for itself, in bytes; 0 when it is not there. */
+    /** Returns the disk usage of a snapshot without its parents, in bytes; 0 if it does not exist. */
     public long usageBytes(String name) {
         UsageRequest request = UsageRequest.newBuilder()
                 .setSnapshotter(snapshotter)
@@ -302,9 +302,9 @@ public final class Layers {
     }
 
     /**
-     * What differs between a snapshot and the one below it, as a packed layer in the content store.
+     * The difference between a snapshot and its parent, as a compressed layer in the content store.
      *
-     * @param diffId its digest without compression
+     * @param diffId digest of the uncompressed layer
      */
     public record Change(String digest, long sizeBytes, String diffId) {}
 
@@ -329,12 +329,12 @@ public final class Layers {
                     .map(info -> info.getLabelsOrDefault(UNCOMPRESSED, ""))
                     .orElse("");
             if (diffId.isEmpty()) {
-                throw new IOException("containerd does not say what the layer " + layer.getDigest() + " holds");
+                throw new IOException("containerd reported no diff ID for layer " + layer.getDigest());
             }
             return new Change(layer.getDigest(), layer.getSize(), diffId);
         } catch (StatusRuntimeException e) {
             throw new IOException(
-                    "what was changed cannot be read: " + e.getStatus().getDescription(), e);
+                    "failed to compute layer diff: " + e.getStatus().getDescription(), e);
         } finally {
             remove(view);
         }
@@ -396,17 +396,6 @@ public final class Layers {
                 .getMountsList();
     }
 
-    /** Returns the bytes that a snapshot holds by itself, without those below it. */
-    public long sizeBytes(String key) {
-        UsageRequest request = UsageRequest.newBuilder()
-                .setSnapshotter(snapshotter)
-                .setKey(key)
-                .build();
-        return Containerd.found(() -> containerd.snapshots().usage(request))
-                .map(UsageResponse::getSize)
-                .orElse(0L);
-    }
-
     /** Returns the name of the snapshot below, or the empty name. */
     public String parent(String key) {
         return find(key).map(Info::getParent).orElse("");
@@ -447,7 +436,7 @@ public final class Layers {
             try {
                 AtomicFiles.deleteTree(folder.get());
             } catch (IOException e) {
-                LOG.warn("no room can be made by deleting {}: {}", folder.get(), e.getMessage());
+                LOG.warn("failed to free disk space by deleting {}: {}", folder.get(), e.getMessage());
             }
         }
         remove(key);

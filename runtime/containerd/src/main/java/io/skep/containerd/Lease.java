@@ -18,10 +18,10 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Keeps what one action makes from being collected, until something refers to it.
+ * A containerd lease, which protects the resources of one operation from garbage collection until they are referenced.
  *
- * <p>A lease that nobody ended, because the engine was killed, ends by itself after a day: until then the next attempt
- * finds what was there already.
+ * <p>A lease that was not released because the engine was killed expires after a day. Until then, a retry can reuse its
+ * resources.
  */
 public final class Lease {
     private static final Duration LIFE = Duration.ofHours(24);

@@ -12,10 +12,10 @@ import io.grpc.Status;
 import java.nio.channels.ClosedChannelException;
 
 /**
- * Calls a lost connection by one name, UNAVAILABLE.
+ * Reports every lost connection as UNAVAILABLE.
  *
- * <p>gRPC does so when the other side hangs up while a call waits, but says UNKNOWN when the call was just being
- * written. Who made the call cannot tell the two apart, and does the same in both.
+ * <p>gRPC does so when the peer disconnects while a call waits, but reports UNKNOWN when the call was still being
+ * written. Callers handle both cases alike.
  */
 final class LostConnections implements ClientInterceptor {
     @Override
@@ -38,7 +38,7 @@ final class LostConnections implements ClientInterceptor {
     private static Status named(Status status) {
         return status.getCode() == Status.Code.UNKNOWN && status.getCause() instanceof ClosedChannelException
                 ? Status.UNAVAILABLE
-                        .withDescription("the connection to containerd was lost")
+                        .withDescription("connection to containerd lost")
                         .withCause(status.getCause())
                 : status;
     }

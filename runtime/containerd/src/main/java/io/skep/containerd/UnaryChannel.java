@@ -28,20 +28,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries the short calls to containerd on the threads that make them; all others go by another channel.
+ * A gRPC channel that runs short containerd calls on the calling thread and delegates all others to a fallback channel.
  *
- * <p>gRPC's own client takes each call through an event loop, with a hundred objects and several hundred methods. A
- * start of a container is a dozen calls, and most boards start a handful of containers and then none for days, so that
- * this code is never compiled: it was nearly half of what the engine used for a start. Here a call writes to a socket
- * and reads from it. A connection has one call at a time; those that are free are kept, at most {@value #IDLE_MAX}.
+ * <p>The standard gRPC client passes each call through an event loop, with a hundred objects and several hundred
+ * methods. A container start makes a dozen calls, and most hosts start a handful of containers and then none for days,
+ * so that code is never JIT-compiled: it took nearly half of the engine's CPU time for a start. Here a call writes to a
+ * socket and reads from it. A connection carries one call at a time, and at most {@value #IDLE_MAX} idle connections
+ * are pooled.
  *
- * <p>Calls go by the other channel that wait for containerd to be there (which are also those that last as long as a
- * container), that are streams, and whose request is too large for the window of a connection.
+ * <p>The fallback channel takes wait-for-ready calls (including those that last as long as a container), streaming
+ * calls, and requests that exceed the flow-control window of a connection.
  *
- * <p>A call whose deadline is over ends within {@value #WATCH_SECONDS} s: containerd is told the deadline and answers
- * by then, so only one that hangs itself needs the watch, which runs while there are calls.
+ * <p>A call ends within {@value #WATCH_SECONDS} s of its deadline. containerd receives the deadline and normally
+ * responds in time, so the watchdog, which runs only while calls are active, is needed only if containerd itself hangs.
  *
- * <p>Threads: any that may block.
+ * <p>Thread-safe. Calls block the calling thread.
  */
 final class UnaryChannel extends Channel implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(UnaryChannel.class);
@@ -82,7 +83,7 @@ final class UnaryChannel extends Channel implements AutoCloseable {
         return others.authority();
     }
 
-    /** One call: it is made as a whole when the request is complete. */
+    /** One call, sent in one piece when the request is complete. */
     private final class Call<Q, A> extends ClientCall<Q, A> {
         private final MethodDescriptor<Q, A> method;
         private final CallOptions options;
@@ -117,7 +118,7 @@ final class UnaryChannel extends Channel implements AutoCloseable {
             Q message = request;
             Listener<A> responses = listener;
             if (message == null || responses == null) {
-                throw new IllegalStateException("a call begins with start and one message");
+                throw new IllegalStateException("halfClose requires a prior start and sendMessage");
             }
             byte[] bytes = bytes(method.streamRequest(message));
             Answer answer = exchange(method, options.getDeadline(), headers, bytes);
@@ -210,14 +211,14 @@ final class UnaryChannel extends Channel implements AutoCloseable {
         }
         return deadline != null && deadline.isExpired()
                 ? Status.DEADLINE_EXCEEDED
-                        .withDescription("containerd does not answer")
+                        .withDescription("containerd did not respond")
                         .withCause(e)
                 : unavailable(e);
     }
 
     private Status unavailable(IOException e) {
         return Status.UNAVAILABLE
-                .withDescription(closed ? "the engine is stopping" : "containerd is not there: " + e.getMessage())
+                .withDescription(closed ? "the engine is stopping" : "containerd is unavailable: " + e.getMessage())
                 .withCause(e);
     }
 
@@ -260,7 +261,7 @@ final class UnaryChannel extends Channel implements AutoCloseable {
         try {
             connection.close();
         } catch (IOException e) {
-            LOG.debug("a connection to containerd could not be closed", e);
+            LOG.debug("containerd: failed to close connection", e);
         }
     }
 

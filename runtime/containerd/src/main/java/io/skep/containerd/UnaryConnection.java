@@ -23,13 +23,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One HTTP/2 connection of a {@link UnaryChannel}, with one gRPC call on it at a time (RFC 9113, and gRPC over HTTP/2).
+ * One HTTP/2 connection of a {@link UnaryChannel}, carrying one gRPC call at a time (RFC 9113 and gRPC over HTTP/2).
  *
- * <p>The windows for what comes are opened so wide that no answer fills them; a connection that has taken in half of
- * its own is {@link #isUsable not used again}. What goes out has to fit into the windows of the other side, which
- * refills them as it reads: {@link #hasRoomFor}.
+ * <p>The receive windows are so large that no response fills them; a connection that has consumed half of its window is
+ * {@link #isUsable not reused}. A request must fit into the peer's windows, which the peer replenishes as it reads: see
+ * {@link #hasRoomFor}.
  *
- * <p>Threads: one at a time, but any may close it, which ends the call under way.
+ * <p>Not thread-safe, except that any thread may close it, which aborts the current call.
  */
 final class UnaryConnection implements Closeable {
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -67,7 +67,7 @@ final class UnaryConnection implements Closeable {
     private long received;
     private boolean leaving;
 
-    /** The other side has not looked at a call, which can therefore be made again. */
+    /** The server did not process the call, so it is safe to retry. */
     static final class NotTakenException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -77,9 +77,9 @@ final class UnaryConnection implements Closeable {
     }
 
     /**
-     * What a call led to.
+     * The result of a call.
      *
-     * @param message is empty when the call failed
+     * @param message empty if the call failed
      */
     record Answer(Status status, InputStream message) {
         /** That of a call that failed. */
@@ -111,7 +111,7 @@ final class UnaryConnection implements Closeable {
         }
     }
 
-    /** Whether a message of this size can be sent without waiting for the other side. */
+    /** Whether a message of this size fits into the peer's flow-control windows. */
     boolean hasRoomFor(int messageBytes) {
         return messageBytes + PREFIX_BYTES <= Math.min(window, streamWindow);
     }
@@ -207,7 +207,7 @@ final class UnaryConnection implements Closeable {
 
     // ---- answers
 
-    /** The body of an answer, which is one message behind a prefix of five bytes. */
+    /** A response body: one message after a five-byte prefix. */
     private final class Body {
         private byte[] bytes = new byte[PREFIX_BYTES];
         private int filled;
@@ -216,12 +216,12 @@ final class UnaryConnection implements Closeable {
             while (part.hasRemaining()) {
                 if (filled == bytes.length) {
                     if (filled != PREFIX_BYTES) {
-                        throw new IOException("containerd sent more than one answer");
+                        throw new IOException("containerd sent more than one response message");
                     }
                     int length = ByteBuffer.wrap(bytes).getInt(1);
                     if (bytes[0] != 0 || length < 0 || length > answerBytesMax) {
-                        throw new IOException("containerd sent an answer of " + Integer.toUnsignedString(length)
-                                + " bytes, more than the " + answerBytesMax + " that are read, or a packed one");
+                        throw new IOException("containerd sent a compressed or oversized response: "
+                                + Integer.toUnsignedString(length) + " bytes, limit " + answerBytesMax);
                     }
                     bytes = Arrays.copyOf(bytes, PREFIX_BYTES + length);
                 }
@@ -234,7 +234,7 @@ final class UnaryConnection implements Closeable {
         InputStream message() throws IOException {
             if (filled < PREFIX_BYTES
                     || filled != PREFIX_BYTES + ByteBuffer.wrap(bytes).getInt(1)) {
-                throw new EOFException("containerd sent half an answer");
+                throw new EOFException("containerd sent a truncated response");
             }
             return new ByteArrayInputStream(bytes, PREFIX_BYTES, filled - PREFIX_BYTES);
         }
@@ -251,7 +251,7 @@ final class UnaryConnection implements Closeable {
             int flags = in.get();
             int of = in.getInt();
             if (length > FRAME_BYTES_MAX) {
-                throw new IOException("containerd sent a frame of " + length + " bytes");
+                throw new IOException("containerd sent an oversized frame of " + length + " bytes");
             }
             fill(length);
             ByteBuffer payload = in.slice(in.position(), length);
@@ -265,7 +265,7 @@ final class UnaryConnection implements Closeable {
                     requirePlain(flags);
                     body.add(payload);
                     if ((flags & END_STREAM) != 0) {
-                        throw new EOFException("containerd ended a call without a status");
+                        throw new EOFException("containerd closed the stream without a status");
                     }
                 }
                 case HEADERS, CONTINUATION -> {
@@ -275,7 +275,7 @@ final class UnaryConnection implements Closeable {
                     }
                     if (headers.size() + length > HEADER_BLOCK_BYTES_MAX) {
                         throw new IOException(
-                                "containerd sent more than " + HEADER_BLOCK_BYTES_MAX + " bytes of headers at once");
+                                "containerd sent a header block of more than " + HEADER_BLOCK_BYTES_MAX + " bytes");
                     }
                     headers.write(payload.array(), payload.arrayOffset(), length);
                     if ((flags & END_HEADERS) != 0) {
@@ -287,7 +287,8 @@ final class UnaryConnection implements Closeable {
                         }
                     }
                 }
-                case RST_STREAM -> throw new IOException("containerd broke a call off, code " + number(payload));
+                case RST_STREAM ->
+                    throw new IOException("containerd reset the stream with error code " + number(payload));
                 case SETTINGS -> {
                     if ((flags & ACKNOWLEDGED) == 0) {
                         take(payload);
@@ -327,7 +328,7 @@ final class UnaryConnection implements Closeable {
 
     private static int number(ByteBuffer payload) throws IOException {
         if (payload.remaining() < Integer.BYTES) {
-            throw new IOException("containerd sent a frame that is cut");
+            throw new IOException("containerd sent a truncated frame");
         }
         return payload.getInt();
     }
@@ -352,14 +353,15 @@ final class UnaryConnection implements Closeable {
         try {
             return decoder.decodeHeaders(stream, Unpooled.wrappedBuffer(block));
         } catch (Http2Exception e) {
-            throw new IOException("containerd sent headers that cannot be read", e);
+            throw new IOException("containerd sent malformed headers", e);
         }
     }
 
     private static Status status(Http2Headers trailers) throws IOException {
         CharSequence code = trailers.get("grpc-status");
         if (code == null) {
-            return Status.UNKNOWN.withDescription("containerd answered without a status: HTTP " + trailers.status());
+            return Status.UNKNOWN.withDescription(
+                    "containerd responded without a gRPC status: HTTP " + trailers.status());
         }
         CharSequence message = trailers.get("grpc-message");
         try {
@@ -370,7 +372,7 @@ final class UnaryConnection implements Closeable {
                     : status.withDescription(
                             URLDecoder.decode(message.toString().replace("+", "%2B"), StandardCharsets.UTF_8));
         } catch (IllegalArgumentException e) {
-            throw new IOException("containerd ended a call with a status that cannot be read: " + code, e);
+            throw new IOException("containerd sent a malformed gRPC status: " + code, e);
         }
     }
 

@@ -13,7 +13,7 @@ import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.util.Map;
 
-/** Bytes on their way into containerd's store. It takes one piece in while the next is made. */
+/** Streams a blob into containerd's content store. containerd writes one chunk while the next is produced. */
 final class Upload extends OutputStream {
     static final int PIECE_BYTES = 512 << 10;
 
@@ -24,7 +24,7 @@ final class Upload extends OutputStream {
     private long sentBytes;
     private boolean isAnswerDue;
 
-    /** Says that containerd has ended an upload. */
+    /** containerd aborted the upload. */
     static final class RefusedException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -32,7 +32,7 @@ final class Upload extends OutputStream {
 
         RefusedException(String digest, StatusException cause) {
             super(
-                    "content " + digest + (digest.isEmpty() ? "" : " ") + "was not stored: "
+                    "failed to store content" + (digest.isEmpty() ? "" : " ") + digest + ": "
                             + cause.getStatus().getDescription(),
                     cause);
             code = cause.getStatus().getCode();
@@ -124,20 +124,20 @@ final class Upload extends OutputStream {
             throw new RefusedException(request.getExpected(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the upload was given up");
+            throw new InterruptedIOException("upload interrupted");
         }
     }
 
     private void awaitAnswer() throws StatusException, InterruptedException {
         if (call.read() == null) {
             throw Status.UNAVAILABLE
-                    .withDescription("containerd ended the upload")
+                    .withDescription("containerd closed the upload stream")
                     .asException();
         }
     }
 
     @Override
     public void close() {
-        call.cancel("the upload is over", null);
+        call.cancel("upload closed", null);
     }
 }

@@ -1,4 +1,4 @@
-/** The calls to containerd, and its process. */
+/** The containerd client and the managed containerd process. */
 @NullMarked
 package io.skep.containerd;
 

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A real containerd in folders of its own, and a connection to it. */
+/** A real containerd in a temporary directory, with a client connected to it. */
 public final class ContainerdFixture implements AutoCloseable {
     public final Path folder;
     public final ContainerdProcess process;

@@ -17,7 +17,7 @@ import java.nio.channels.ClosedChannelException;
 import org.junit.jupiter.api.Test;
 
 class LostConnectionsTest {
-    /** A channel on which every call ends at once, as it is told. */
+    /** A channel that fails every call immediately with a given status. */
     private static final class Ending extends Channel {
         private final Status status;
 
@@ -68,7 +68,7 @@ class LostConnectionsTest {
     void aConnectionThatClosesUnderACallIsUnavailable() {
         Status heard = heard(Status.UNKNOWN.withDescription("channel closed").withCause(new ClosedChannelException()));
         assertThat(heard.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-        assertThat(heard.getDescription()).isEqualTo("the connection to containerd was lost");
+        assertThat(heard.getDescription()).isEqualTo("connection to containerd lost");
     }
 
     @Test

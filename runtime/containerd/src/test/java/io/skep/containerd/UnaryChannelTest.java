@@ -44,7 +44,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Calls to a server of gRPC's own, in the place of a containerd that does what it is told. */
+/** Calls against a scripted gRPC server that stands in for containerd. */
 class UnaryChannelTest {
     private static final String ODD = "100% of \"a+b\" is there: \u00e4\u20ac\n";
     private static final Metadata.Key<String> LEASE =
@@ -155,7 +155,7 @@ class UnaryChannelTest {
         }
         assertThatThrownBy(() -> lengthOf(17 << 20))
                 .isInstanceOf(StatusRuntimeException.class)
-                .hasMessageContaining("more than the 16777216 that are read");
+                .hasMessageContaining("bytes, limit 16777216");
         assertThat(lengthOf(1)).isEqualTo(1);
     }
 

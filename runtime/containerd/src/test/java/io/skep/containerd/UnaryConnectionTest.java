@@ -28,7 +28,7 @@ import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
-/** What a connection makes of any answer, which is written before it is asked for. */
+/** Response parsing, with each response written before its request is sent. */
 @Tag("parser")
 class UnaryConnectionTest {
     private static final int ANSWER_BYTES_MAX = 1 << 16;
@@ -107,26 +107,25 @@ class UnaryConnectionTest {
     @Example
     void framesThatAreCutAreRefused() {
         for (int type : new int[] {3, 7, 8}) {
-            assertRefused(frame(type, 0, 0, new byte[2]), "containerd sent a frame that is cut");
+            assertRefused(frame(type, 0, 0, new byte[2]), "containerd sent a truncated frame");
         }
     }
 
     @Example
     void aStatusThatIsNoneIsRefused() {
-        assertRefused(frame(1, 5, 1, headers("grpc-status", "x")), "a status that cannot be read: x");
+        assertRefused(frame(1, 5, 1, headers("grpc-status", "x")), "a malformed gRPC status: x");
     }
 
     @Example
     void aMessageThatIsNotEncodedIsRefused() {
         assertRefused(
-                frame(1, 5, 1, headers("grpc-status", "5", "grpc-message", "100%zz")),
-                "a status that cannot be read: 5");
+                frame(1, 5, 1, headers("grpc-status", "5", "grpc-message", "100%zz")), "a malformed gRPC status: 5");
     }
 
     @Example
     void headersWithoutEndAreRefused() {
         byte[] part = frame(9, 0, 1, new byte[1 << 14]);
-        assertRefused(joined(List.of(part, part, part, part, part)), "more than 65536 bytes of headers");
+        assertRefused(joined(List.of(part, part, part, part, part)), "header block of more than 65536 bytes");
     }
 
     private void assertRefused(byte[] sent, String reason) {

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** The content store as one build uses it. A blob lives until the build ends, unless an image refers to it by then. */
+/** The content store as seen by one build. A blob lives until the build ends, unless an image references it by then. */
 public final class BuildContents {
     private static final String REFERS_TO_CONTENT = "containerd.io/gc.ref.content.";
     private static final String REFERS_TO_SNAPSHOT = "containerd.io/gc.ref.snapshot.";

@@ -26,12 +26,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Folders that builds find again: what programs keep there, such as what a package manager has fetched, and copies of
- * the folders of clients.
+ * Directories that persist across builds: cache mounts, such as a package manager's downloads, and copies of clients'
+ * local sources.
  *
- * <p>When a build ends with one and all together have more bytes than the settings allow, those go that were not used
- * for longest. None goes while a program uses it. A folder is there as a whole or not at all, whenever the engine is
- * killed.
+ * <p>When a build releases a directory and the total size exceeds the configured limit, the least recently used ones
+ * are evicted. A directory in use is never evicted. Creation and deletion are atomic, even if the engine is killed.
  */
 final class CacheFolders {
     private static final Logger LOG = LoggerFactory.getLogger(CacheFolders.class);
@@ -84,7 +83,7 @@ final class CacheFolders {
     }
 
     /**
-     * Returns a folder for a program; whoever asks closes it.
+     * Returns a folder for a program; the caller closes it.
      *
      * @param id by which it is found again
      * @param isFresh whether it must be new; one of that name that nobody uses is forgotten
@@ -95,7 +94,7 @@ final class CacheFolders {
         return takeNamed(digest(id), asked, isFresh, beginning);
     }
 
-    /** Puts into a new folder what is to be in it. */
+    /** Populates a new cache directory. */
     @FunctionalInterface
     interface Beginning {
         void fill(Path folder) throws IOException;
@@ -218,7 +217,7 @@ final class CacheFolders {
                     delete(root.resolve(each.id()));
                     forgotten.add(each);
                 } catch (IOException e) {
-                    LOG.warn("the folder {} of builds is left: {}", root.resolve(each.id()), e.getMessage());
+                    LOG.warn("build cache: failed to remove directory {}: {}", root.resolve(each.id()), e.getMessage());
                 }
             }
         }
@@ -257,7 +256,7 @@ final class CacheFolders {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("the folders kept for builds in {} cannot be looked at: {}", root, e.getMessage());
+            LOG.warn("build cache: failed to list directories in {}: {}", root, e.getMessage());
         }
         all.sort(Comparator.comparing(Kept::created));
         bytes = all.stream().mapToLong(Kept::sizeBytes).sum();

@@ -19,11 +19,11 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.apache.commons.compress.archivers.tar.TarConstants;
 
 /**
- * The layer between those of an image and the one that a container writes: what something is mounted over in every
- * container, and the file by which programs know that they are in one.
+ * The layer between an image and a container's writable layer, like Docker's init layer. It holds the standard mount
+ * points and {@code /.dockerenv}.
  *
- * <p>As it is no part of the container's own layer, it is no change of the container either, and comes into no image
- * that is made of it. It is made for the first container of an image and collected after the last one.
+ * <p>It is not part of the writable layer, so it appears neither in the container's changes nor in images committed
+ * from it. It is created for the first container of an image and garbage-collected after the last.
  */
 final class CommonLayer {
     private static final String PREFIX = "common-";

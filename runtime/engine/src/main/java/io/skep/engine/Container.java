@@ -75,21 +75,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One container, from its creation to its removal, through any number of runs.
+ * One container, from creation to removal, through any number of runs.
  *
- * <p>What is so is in the {@link ContainerRecord}, which is replaced as a whole and is on the disk before anyone hears
- * of a change. That a container is supposed to run is written before it is started, and that it ended before anybody is
- * told: so whenever the engine dies, the next one knows which containers to look for, and finds out from containerd
- * what became of them ({@link #recover}).
+ * <p>Its state is the {@link ContainerRecord}, which is replaced atomically and persisted before a change is published.
+ * The intent to run is persisted before the start, and an exit before it is reported. So whenever the engine dies, the
+ * next one knows which containers to look for and gets their state from containerd ({@link #recover}).
  *
- * <p>Each start makes a {@link Run}. A virtual thread waits for its end, however it comes, and does what follows: it
- * takes back the network and the mounts, writes down how the run ended, and starts the next if the restart policy says
- * so, after a pause that doubles from 100 ms up to a minute and begins anew after a run of 10 s.
+ * <p>Each start creates a {@link Run}. A virtual thread waits for its exit, releases networks and mounts, records the
+ * exit status, and starts the next run if the restart policy requires it. The restart delay doubles from 100 ms up to a
+ * minute and resets after a run of 10 s.
  *
- * <p>Threads: any; those that change something hold {@link #lock}, also while containerd works, so changes of one
- * container come one after the other. Waiting for an end is done without it.
+ * <p>Thread-safe. Mutating methods hold {@link #lock}, also during containerd calls, so changes to one container are
+ * serialized. Waiting for an exit does not hold the lock.
  */
 public final class Container implements ImageOrigin {
+    /** Marks the container of a build step. */
+    static final String BUILD_LABEL = "io.skep.build";
+
     private static final Logger LOG = LoggerFactory.getLogger(Container.class);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
@@ -133,7 +135,7 @@ public final class Container implements ImageOrigin {
     private volatile @Nullable Run run;
     private Duration restartPause = RESTART_PAUSE_MIN;
     private @Nullable Future<?> restart;
-    /** Whether a user restarts the container: its end is none to those for whom it is to run, such as a task. */
+    /** Set during a restart by a user, so that observers such as a task do not see the container as exited. */
     private boolean restartedByUser;
 
     /** Variables of the next runs that no record holds. */
@@ -182,12 +184,12 @@ public final class Container implements ImageOrigin {
         return log;
     }
 
-    /** Returns the exit code of the first run as soon as its files are at rest; it still has its networks then. */
+    /** Completes with the first run's exit code once its files no longer change, before networks are released. */
     CompletableFuture<Integer> firstEnd() {
         return firstEnd;
     }
 
-    /** Gives variables to what runs here that are written nowhere and shown to nobody. */
+    /** Sets environment variables for later runs that are neither persisted nor shown. */
     void tellSecretly(SecretVariables variables) {
         secrets = variables;
     }
@@ -202,7 +204,7 @@ public final class Container implements ImageOrigin {
 
     // ---- creation and removal
 
-    /** Makes the file system that the container writes, and its place in containerd. */
+    /** Creates the writable layer and the containerd container. */
     void create(ImageSource.Image image) throws IOException {
         ContainerRecord made = record;
         try {
@@ -230,9 +232,7 @@ public final class Container implements ImageOrigin {
         } catch (StatusRuntimeException e) {
             forgetInContainerd();
             throw EngineException.internal(
-                    "the file system of the container cannot be made: "
-                            + e.getStatus().getDescription(),
-                    e);
+                    "failed to create container file system: " + e.getStatus().getDescription(), e);
         } catch (IOException | RuntimeException e) {
             forgetInContainerd();
             throw e;
@@ -301,8 +301,8 @@ public final class Container implements ImageOrigin {
                 return false;
             }
             if (isRunning()) {
-                throw EngineException.conflict(
-                        "cannot remove container \"/" + record.getName() + "\": it was started again meanwhile");
+                throw EngineException.conflict("cannot remove container \"/" + record.getName()
+                        + "\": container was restarted during removal");
             }
             cancelRestart();
             try {
@@ -318,7 +318,7 @@ public final class Container implements ImageOrigin {
             } catch (IOException | RuntimeException e) {
                 change(state -> state.setStatus(ContainerStatus.DEAD).setError(String.valueOf(e.getMessage())));
                 throw EngineException.internal(
-                        "container " + id() + " could not be removed as a whole, try again: " + e.getMessage(), e);
+                        "failed to remove container " + id() + ": " + e.getMessage() + "; retry the removal", e);
             }
         } finally {
             lock.unlock();
@@ -337,7 +337,7 @@ public final class Container implements ImageOrigin {
         lock.lock();
         try {
             switch (status()) {
-                case RUNNING -> throw EngineException.notModified("container " + id() + " is running already");
+                case RUNNING -> throw EngineException.notModified("container " + id() + " is already running");
                 case PAUSED -> throw EngineException.conflict("cannot start a paused container, try unpause instead");
                 case REMOVING, DEAD ->
                     throw EngineException.conflict("container is marked for removal and cannot be started");
@@ -373,12 +373,12 @@ public final class Container implements ImageOrigin {
         try {
             remove(false, true);
         } catch (InterruptedException e) {
-            LOG.debug("container {} is left to the next engine", record.getName());
+            LOG.debug("container {}: automatic removal deferred to the next engine start", record.getName());
         } catch (EngineException e) {
             if (e.kind() == EngineException.Kind.CONFLICT) {
-                LOG.debug("container {} is removed by someone else: {}", record.getName(), e.text());
+                LOG.debug("container {}: automatic removal skipped: {}", record.getName(), e.text());
             } else {
-                LOG.warn("Container {} could not be removed after its end: {}", record.getName(), e.text());
+                LOG.warn("container {}: failed to remove automatically after exit: {}", record.getName(), e.text());
             }
         }
     }
@@ -469,25 +469,25 @@ public final class Container implements ImageOrigin {
     }
 
     /**
-     * Ends whatever there is of a run that did not begin; a runtime that hangs here, too, keeps nothing else waiting.
+     * Kills and deletes the task of a failed start. A failure here is logged and does not stop the remaining cleanup.
      */
     private void takeBackTask() {
         try {
             tasks.kill(id(), "", Signals.KILL, true);
             tasks.delete(id());
         } catch (EngineException e) {
-            LOG.warn("Something may be left of the start of container {}: {}", record.getName(), e.getMessage());
+            LOG.warn("container {}: failed to clean up after a failed start: {}", record.getName(), e.getMessage());
         }
         try {
             RuntimeLeftovers.kill(id());
         } catch (IOException e) {
-            LOG.warn("Hooks of container {} may still run: {}", record.getName(), e.getMessage());
+            LOG.warn("container {}: failed to kill orphaned runtime hooks: {}", record.getName(), e.getMessage());
         }
     }
 
     private static EngineException startFailure(Exception e) {
         if (!(e instanceof EngineException failure)) {
-            return EngineException.internal("the container cannot be started: " + e.getMessage(), e);
+            return EngineException.internal("failed to start container: " + e.getMessage(), e);
         }
         return startFailureCode(failure.text()) == START_FAILED_CODE
                 ? failure
@@ -652,7 +652,7 @@ public final class Container implements ImageOrigin {
         }
     }
 
-    /** Lets go of all that the engine holds of a run. */
+    /** Closes the pidfd and the pipes of a run. */
     private void letGo(Run made) {
         try {
             if (made.process != null) {
@@ -669,7 +669,7 @@ public final class Container implements ImageOrigin {
             }
             AtomicFiles.deleteTree(pipeFolder());
         } catch (Exception e) {
-            LOG.warn("The pipes of container {} could not be closed: {}", record.getName(), e.getMessage());
+            LOG.warn("container {}: failed to close pipes: {}", record.getName(), e.getMessage());
         }
     }
 
@@ -680,9 +680,9 @@ public final class Container implements ImageOrigin {
             try {
                 ended(ending, tasks.await(id(), ""));
             } catch (InterruptedException e) {
-                LOG.debug("the end of container {} is left to the next engine", record.getName());
+                LOG.debug("container {}: exit handling deferred to the next engine start", record.getName());
             } catch (RuntimeException e) {
-                LOG.error("The end of container {} could not be dealt with", record.getName(), e);
+                LOG.error("container {}: failed to handle exit", record.getName(), e);
             }
         });
     }
@@ -693,9 +693,12 @@ public final class Container implements ImageOrigin {
             // A process that outlives the first one may hold the pipes open: it is killed with the task.
             ending.output.drained().get(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            LOG.debug("something in container {} holds its output open", record.getName());
+            LOG.debug("container {}: a process still holds its output open", record.getName());
         } catch (ExecutionException e) {
-            LOG.warn("The last output of container {} may be lost: {}", record.getName(), e.getMessage());
+            LOG.warn(
+                    "container {}: failed to drain output, the last lines may be lost: {}",
+                    record.getName(),
+                    e.getMessage());
         }
         boolean again;
         boolean remove;
@@ -714,10 +717,10 @@ public final class Container implements ImageOrigin {
                     .setOomKilled(outOfMemory)
                     .setFinishedAt(Times.of(at))
                     .setEndKnown(true));
-            takeBack("The process", () -> tasks.delete(id()));
+            takeBack("containerd task", () -> tasks.delete(id()));
             letGo(ending);
             firstEnd.complete(exit.code());
-            takeBack("The log", log::ended);
+            takeBack("log", log::ended);
             takeBackPlaces();
             run = null;
             if (health != null) {
@@ -757,7 +760,7 @@ public final class Container implements ImageOrigin {
         }
     }
 
-    /** Returns what those wait for who are told of the end that is dealt with; who comes now hears of the next one. */
+    /** Returns the future of the exit being handled and replaces it, so that later callers wait for the next exit. */
     private CompletableFuture<Integer> nextExit() {
         CompletableFuture<Integer> awaited = nextExit;
         nextExit = new CompletableFuture<>();
@@ -768,11 +771,11 @@ public final class Container implements ImageOrigin {
         leftovers.take(what + " of container " + record.getName(), step);
     }
 
-    /** Takes back what a run had of the host. */
+    /** Releases the mounts, shared memory and network endpoints of a run. */
     private void takeBackPlaces() {
-        takeBack("A mount", () -> parts.mounts().deactivate(record));
-        takeBack("The shared memory", () -> SharedMemory.deactivate(sharedMemory(), record));
-        takeBack("The place in networks", () -> parts.networking().detach(record));
+        takeBack("mounts", () -> parts.mounts().deactivate(record));
+        takeBack("shared memory", () -> SharedMemory.deactivate(sharedMemory(), record));
+        takeBack("network endpoints", () -> parts.networking().detach(record));
         forgetPlaces();
     }
 
@@ -829,7 +832,7 @@ public final class Container implements ImageOrigin {
             try {
                 launch();
             } catch (EngineException e) {
-                LOG.warn("Container {} could not be started again: {}", record.getName(), e.text());
+                LOG.warn("container {}: failed to restart: {}", record.getName(), e.text());
                 if (mustRestart(record.getState().getExitCode())) {
                     change(state -> state.setStatus(ContainerStatus.RESTARTING)
                             .setSupposedToRun(true)
@@ -849,7 +852,7 @@ public final class Container implements ImageOrigin {
     /** Stops the container as its configuration says, or as the user says. */
     public void stop(String signal, @Nullable Duration timeout) throws InterruptedException {
         if (!isRunning() && status() != ContainerStatus.RESTARTING) {
-            throw EngineException.notModified("container " + id() + " is stopped already");
+            throw EngineException.notModified("container " + id() + " is already stopped");
         }
         String asked = signal.isEmpty() ? record.getConfig().getStopSignal() : signal;
         stop(Signals.number(asked, Signals.TERM), timeout != null ? timeout : stopTimeout());
@@ -948,8 +951,8 @@ public final class Container implements ImageOrigin {
         if (!awaitExit(ending, KILL_TIMEOUT)) {
             throw new EngineException(
                     EngineException.Kind.INTERNAL,
-                    "container " + id() + " did not end within " + KILL_TIMEOUT.toSeconds()
-                            + " s of being killed: the kernel holds a process of it back");
+                    "container " + id() + " did not exit within " + KILL_TIMEOUT.toSeconds()
+                            + " s of SIGKILL: one of its processes is blocked in the kernel");
         }
     }
 
@@ -982,7 +985,10 @@ public final class Container implements ImageOrigin {
             try {
                 return to.process.signal(signal);
             } catch (IOException e) {
-                LOG.debug("the runtime is asked to signal container {}: {}", record.getName(), e.getMessage());
+                LOG.debug(
+                        "container {}: failed to signal by pidfd, using the runtime: {}",
+                        record.getName(),
+                        e.getMessage());
             }
         }
         return tasks.kill(id(), "", signal, false);
@@ -1027,7 +1033,7 @@ public final class Container implements ImageOrigin {
         }
     }
 
-    /** Sends a signal; who kills the container is answered when it has ended. */
+    /** Sends a signal. For SIGKILL, waits until the container has exited. */
     public void kill(String signal) throws InterruptedException {
         int number = Signals.number(signal, Signals.KILL);
         Run current;
@@ -1141,7 +1147,7 @@ public final class Container implements ImageOrigin {
             try {
                 unpause();
             } catch (EngineException e) {
-                LOG.debug("container {} is paused no more: {}", record.getName(), e.text());
+                LOG.debug("container {}: failed to unpause: {}", record.getName(), e.text());
             }
         };
     }
@@ -1211,10 +1217,10 @@ public final class Container implements ImageOrigin {
     }
 
     /**
-     * How much a container takes on the disk.
+     * The disk usage of a container.
      *
-     * @param own bytes that it has written itself
-     * @param all these and those of its image
+     * @param own size of its writable layer
+     * @param all size of the writable layer and the image
      */
     public record Size(long own, long all) {}
 
@@ -1232,7 +1238,7 @@ public final class Container implements ImageOrigin {
                 }
             }
         } catch (EngineException e) {
-            LOG.debug("the layers of container {} are gone: {}", id(), e.text());
+            LOG.debug("container {}: failed to read layer directories: {}", id(), e.text());
         }
         int pid = record.getState().getPid();
         if (!folders.isEmpty() && pid != 0) {
@@ -1243,11 +1249,11 @@ public final class Container implements ImageOrigin {
 
     /** Returns how much the container takes on the disk; it is counted anew each time. */
     public Size size() {
-        long own = parts.layers().sizeBytes(id());
+        long own = parts.layers().usageBytes(id());
         long all = own;
         String below = parts.layers().parent(id());
         while (!below.isEmpty()) {
-            all += parts.layers().sizeBytes(below);
+            all += parts.layers().usageBytes(below);
             below = parts.layers().parent(below);
         }
         return new Size(own, all);
@@ -1255,7 +1261,7 @@ public final class Container implements ImageOrigin {
 
     // ---- attached clients
 
-    /** A client at the streams of one run: the one that is under way or, when there is none, the next one. */
+    /** A client attached to the streams of the current run or, if there is none, of the next run. */
     public final class Attachment implements AutoCloseable {
         private final Output.Listener listener;
         private final CompletableFuture<@Nullable Run> joined = new CompletableFuture<>();
@@ -1292,7 +1298,7 @@ public final class Container implements ImageOrigin {
             }
         }
 
-        /** The client has nothing more to say: with StdinOnce the container sees the end of its input. */
+        /** Signals EOF from the client. With StdinOnce, this closes the container's stdin. */
         public void endOfInput() throws InterruptedException {
             Pipes.Writing input = record.getConfig().getStdinOnce() ? input() : null;
             if (input != null) {
@@ -1306,7 +1312,7 @@ public final class Container implements ImageOrigin {
             tell("detach", Map.of());
         }
 
-        /** Ends what the client hears; one that waits to feed the container waits no more. */
+        /** Detaches the client and unblocks a write that is waiting for the container to start. */
         @Override
         public void close() throws Exception {
             AutoCloseable open;
@@ -1327,7 +1333,7 @@ public final class Container implements ImageOrigin {
         }
     }
 
-    /** Lets a client hear and feed the run that is under way or the next one, until it ends. */
+    /** Attaches a client to the streams of the current run, or else the next one, until it exits. */
     public Attachment attach(Output.Listener listener) {
         Attachment attachment = new Attachment(listener);
         lock.lock();
@@ -1356,7 +1362,7 @@ public final class Container implements ImageOrigin {
         return attachment;
     }
 
-    // ---- files, processes and figures
+    // ---- files, processes and statistics
 
     /** Returns the files, to be copied out and in. */
     public ContainerFiles files() {
@@ -1415,7 +1421,7 @@ public final class Container implements ImageOrigin {
     private void awaitRecorded(@Nullable Run ending) throws IOException {
         try {
             if (ending == null || !awaitExit(ending, KILL_TIMEOUT)) {
-                throw EngineException.conflict("container " + id() + " is just ending");
+                throw EngineException.conflict("container " + id() + " is exiting");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -1450,9 +1456,9 @@ public final class Container implements ImageOrigin {
         return ContainerStatistics.sample(record, before, parts.clock().instant());
     }
 
-    // ---- further processes
+    // ---- exec
 
-    /** Refuses to make or start a further process in a container that cannot have one now. */
+    /** Throws if the container's state does not allow an exec process. */
     void requireProcesses() {
         switch (status()) {
             case RUNNING -> {}
@@ -1465,7 +1471,7 @@ public final class Container implements ImageOrigin {
         }
     }
 
-    /** Keeps what a probe found; it is written to the disk when it says something new. */
+    /** Records a probe result, and persists it if the health status changed. */
     void noteHealth(UnaryOperator<HealthRecord> change) {
         String now;
         lock.lock();
@@ -1489,7 +1495,7 @@ public final class Container implements ImageOrigin {
         }
     }
 
-    /** Returns what the runtime is told of a further process. */
+    /** Returns the OCI process spec for an exec process. */
     Any process(ExecConfig asked) {
         Config.Builder config = ofProcesses().toBuilder()
                 .clearEntrypoint()
@@ -1525,7 +1531,7 @@ public final class Container implements ImageOrigin {
                 return;
             }
         } catch (IOException | RuntimeException e) {
-            LOG.error("Container {} could not be taken over", record.getName(), e);
+            LOG.error("container {}: failed to restore", record.getName(), e);
             return;
         } finally {
             lock.unlock();
@@ -1539,7 +1545,7 @@ public final class Container implements ImageOrigin {
         Streams streams = Streams.of(pipeFolder(), config.getOpenStdin(), config.getTty());
         Run made = openRun(streams);
         if (ended) {
-            // Who opens a pipe after its last writer has left does not hear of the end, until another one has left.
+            // A FIFO opened after its last writer closed it reports no EOF until another writer closes it.
             for (String pipe : List.of(streams.stdout(), streams.stderr())) {
                 if (!pipe.isEmpty()) {
                     Files.newOutputStream(Path.of(pipe), StandardOpenOption.WRITE)
@@ -1552,7 +1558,7 @@ public final class Container implements ImageOrigin {
             openInput(made, streams, Duration.ZERO);
         } catch (LinuxException e) {
             made.input.complete(null);
-            LOG.debug("container {} reads no input any more", record.getName());
+            LOG.debug("container {}: stdin is closed", record.getName());
         }
         if (!isRunning()) {
             change(state -> state.setStatus(ContainerStatus.RUNNING));
@@ -1621,7 +1627,7 @@ public final class Container implements ImageOrigin {
 
     // ---- networks
 
-    /** Takes back the container's place in its networks; what it was asked for stays. */
+    /** Releases the container's endpoints and keeps their requested settings. */
     private void leaveNetworks() {
         parts.networking().detach(record);
         forgetPlaces();
@@ -1707,14 +1713,14 @@ public final class Container implements ImageOrigin {
             parts.folder().save(changed);
         } catch (IOException e) {
             // The state in memory stays true; should the engine die now, the next one asks containerd.
-            LOG.error("The record of container {} cannot be written: {}", changed.getName(), e.getMessage());
+            LOG.error("container {}: failed to save record: {}", changed.getName(), e.getMessage());
         }
         record = changed;
     }
 
     boolean isOfBuild() {
         // Anybody can set the label, but only a step has no image.
-        return record.getImageId().isEmpty() && record.getConfig().containsLabels(Workbench.LABEL);
+        return record.getImageId().isEmpty() && record.getConfig().containsLabels(BUILD_LABEL);
     }
 
     @Override
@@ -1731,12 +1737,12 @@ public final class Container implements ImageOrigin {
                         "container", action, id(), attributes, parts.clock().instant()));
     }
 
-    /** Returns the name of the profile of AppArmor that holds the container back, or empty where there is none. */
+    /** Returns the container's AppArmor profile, or empty if it has none. */
     public String appArmorProfile() {
         return SecurityOptions.of(record.getHostConfig()).apparmor();
     }
 
-    /** Returns the word that users know a status by. */
+    /** Returns the API name of a status. */
     public static String word(ContainerStatus status) {
         return switch (status) {
             case CREATED, UNRECOGNIZED -> "created";

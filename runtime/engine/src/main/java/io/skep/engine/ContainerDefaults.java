@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Puts together what a user asked for and what the image brings, and fills in what neither says. */
+/** Merges a create request with the image config and applies defaults. */
 final class ContainerDefaults {
     private static final long SHM_BYTES = 64L << 20;
 

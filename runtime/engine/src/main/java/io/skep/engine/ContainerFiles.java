@@ -32,10 +32,9 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 
 /**
- * The files of a container as users copy them out and in: of one that runs as it sees them, volumes and all, of one
- * that does not as it would.
+ * Copies files from and to a container, with its volumes mounted, whether it is running or not.
  *
- * <p>Whatever links a container puts in the way, they are followed under its root only.
+ * <p>Symbolic links are always resolved within the container's root.
  */
 public final class ContainerFiles {
     private static final int CHANGED = 0;
@@ -60,21 +59,21 @@ public final class ContainerFiles {
     }
 
     /**
-     * What is at a path.
+     * Metadata of a path in a container.
      *
-     * @param name its last part
-     * @param mode as Go's os.FileMode has it
-     * @param linkTarget where a link leads, as a path of the container; else empty
+     * @param name the last path component
+     * @param mode encoded like Go's os.FileMode
+     * @param linkTarget target of a symbolic link, as a container path; otherwise empty
      */
     public record PathStat(String name, long sizeBytes, long mode, Instant modified, String linkTarget) {}
 
-    /** Does something with the files of a container. */
+    /** An action on a container's root file system. */
     @FunctionalInterface
     interface Work<T> {
         T with(Root root) throws IOException;
     }
 
-    /** Takes an archive and what it is of; the archive is written by calling the second. */
+    /** Receives the metadata of a path and a source that writes its archive. */
     @FunctionalInterface
     public interface Receiver {
         void take(PathStat stat, Source source) throws IOException, InterruptedException;
@@ -95,7 +94,8 @@ public final class ContainerFiles {
         } catch (NoSuchFileException | NotDirectoryException e) {
             throw EngineException.notFound("Could not find the file " + path + " in container " + container.id());
         } catch (IOException e) {
-            throw EngineException.internal(path + " of container " + container.id() + ": " + e.getMessage(), e);
+            throw EngineException.internal(
+                    "failed to access " + path + " in container " + container.id() + ": " + e.getMessage(), e);
         }
     }
 
@@ -251,13 +251,13 @@ public final class ContainerFiles {
         if (!mount.getType().equals("overlay")) {
             throw new EngineException(
                     EngineException.Kind.NOT_IMPLEMENTED,
-                    "the changes of a container can be told with the snapshotter overlayfs only");
+                    "listing container changes requires the overlayfs snapshotter");
         }
         List<FileChange> changes = new ArrayList<>();
         try {
             collect(Layers.writtenFolder(mount), Layers.lowerFolders(mount), "", changes);
         } catch (IOException e) {
-            throw EngineException.internal("the changes cannot be read: " + e.getMessage(), e);
+            throw EngineException.internal("failed to list container changes: " + e.getMessage(), e);
         }
         return changes;
     }

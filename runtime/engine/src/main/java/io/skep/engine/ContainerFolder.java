@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The records of all containers on disk, one folder each, named by the container's id.
+ * Stores container records on disk, in one directory per container id.
  *
- * <p>A record is replaced as a whole. A folder without a record is what a creation left that broke off, and is deleted
- * when the records are read.
+ * <p>A record is replaced atomically. A directory without a record is left over from an interrupted create and is
+ * deleted on load.
  */
 final class ContainerFolder implements ContainerRecords {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerFolder.class);
@@ -47,10 +47,7 @@ final class ContainerFolder implements ContainerRecords {
                 try {
                     records.add(read(container.getFileName().toString()));
                 } catch (IOException e) {
-                    LOG.error(
-                            "The record of a container, {}, cannot be read, the container is left out: {}",
-                            file,
-                            e.getMessage());
+                    LOG.error("failed to read container record {}, skipping the container: {}", file, e.getMessage());
                 }
             }
         }
@@ -61,7 +58,7 @@ final class ContainerFolder implements ContainerRecords {
     public ContainerRecord read(String id) throws IOException {
         ContainerRecord record = ContainerRecord.parseFrom(Files.readAllBytes(of(id).resolve(RECORD)));
         if (!record.getId().equals(id)) {
-            throw new IOException("it is the record of \"" + record.getId() + "\"");
+            throw new IOException("record belongs to container \"" + record.getId() + "\"");
         }
         return record;
     }

@@ -16,14 +16,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * What every container needs of the engine.
+ * The engine services that all containers share.
  *
- * @param pipeFolder where named pipes are made; it ends with the machine
- * @param runtimes the programs that run containers, by name
- * @param cgroupParent where cgroups are made for containers that name no parent
- * @param executor virtual threads
- * @param timer must not be held up
- * @param events hears what happens; must return at once
+ * @param pipeFolder directory for FIFOs; does not survive a reboot
+ * @param runtimes the OCI runtimes, by name
+ * @param cgroupParent parent cgroup of containers that specify none
+ * @param executor runs tasks on virtual threads
+ * @param timer its tasks must not block
+ * @param events receives engine events; must not block
  * @param shuttingDown set once the host shuts down; no container starts afterwards
  */
 record ContainerParts(

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a container uses at this moment, read from its control groups, of version 1 or 2, and from its network
- * namespace. What this kernel does not count is left out.
+ * Samples a container's resource usage from its cgroups (v1 or v2) and its network namespace. Counters that the kernel
+ * lacks are omitted.
  */
 final class ContainerStatistics {
     private static final String NEVER = "0001-01-01T00:00:00Z";

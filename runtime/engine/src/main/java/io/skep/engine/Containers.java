@@ -49,10 +49,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All containers of this engine, found by id, name or the beginning of an id.
+ * The containers of this engine, indexed by id, name and id prefix.
  *
- * <p>A name belongs to one container from before it is made until after it is removed, so two creations never get the
- * same one.
+ * <p>A name is reserved from before a container is created until after it is removed, so concurrent creates never get
+ * the same name.
  */
 public final class Containers {
     private static final Logger LOG = LoggerFactory.getLogger(Containers.class);
@@ -97,7 +97,7 @@ public final class Containers {
                             .map(Container::id)
                             .collect(Collectors.toSet()));
         } catch (IOException | RuntimeException e) {
-            LOG.error("The networks of containers could not be taken over", e);
+            LOG.error("failed to restore container networking", e);
         }
         List<Future<?>> all = new ArrayList<>();
         for (Container container : byId.values()) {
@@ -107,7 +107,7 @@ public final class Containers {
             try {
                 each.get();
             } catch (ExecutionException e) {
-                LOG.error("A container could not be taken over", e.getCause());
+                LOG.error("failed to restore a container", e.getCause());
             }
         }
     }
@@ -306,7 +306,7 @@ public final class Containers {
             made = true;
             return container;
         } catch (IOException e) {
-            throw EngineException.internal("the container cannot be made: " + e.getMessage(), e);
+            throw EngineException.internal("failed to create container: " + e.getMessage(), e);
         } finally {
             if (!made) {
                 idByName.remove(reserved, id);
@@ -372,7 +372,7 @@ public final class Containers {
             }
             parts.folder().delete(id);
         } catch (IOException e) {
-            LOG.warn("The folder of a container that was not made is left: {}", e.getMessage());
+            LOG.warn("failed to remove container directory after a failed create: {}", e.getMessage());
         }
     }
 
@@ -478,10 +478,10 @@ public final class Containers {
     }
 
     /**
-     * What was pruned.
+     * The result of a container prune.
      *
-     * @param ids of the containers
-     * @param bytes that they had written
+     * @param ids of the removed containers
+     * @param bytes total size of their writable layers
      */
     public record Pruned(List<String> ids, long bytes) {
         public Pruned {
@@ -504,7 +504,7 @@ public final class Containers {
                 ids.add(container.id());
                 bytes += size;
             } catch (EngineException e) {
-                LOG.debug("container {} is not pruned: {}", container.id(), e.text());
+                LOG.debug("container {}: failed to prune: {}", container.id(), e.text());
             }
         }
         parts.events()

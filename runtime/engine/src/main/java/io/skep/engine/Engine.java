@@ -59,18 +59,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The engine of this node: containers on containerd, and all they need.
+ * The container engine of this node: containers on containerd, with their images, volumes and networks.
  *
- * <p>It starts in the background, so that the daemon serves its API at once: containerd is started or waited for, the
- * records are read, and the containers that run are taken over. Whoever asks for a part meanwhile waits for up to
- * {@link #START_PATIENCE}. A containerd that goes away later is no end: the connection is made again by itself, and
- * calls fail until it is there.
+ * <p>It starts in the background, so that the daemon can serve its API immediately: it starts or waits for containerd,
+ * loads the records and adopts running containers. Until then, accessors block for up to {@link #START_PATIENCE}.
+ * Losing containerd later is not fatal: calls fail until the client has reconnected.
  *
- * <p>Closing leaves containers running, as their shims need no engine; the next engine on the same folders takes them
- * over.
+ * <p>Closing leaves containers running, because their shims do not need the engine. The next engine with the same
+ * directories adopts them.
  *
- * <p>Threads: any. Work that may block is done on virtual threads of {@link #executor}; {@code engine-timer} only says
- * when something is due, {@code engine-io} moves the bytes of streams from and to containerd.
+ * <p>Thread-safe. Blocking work runs on the virtual threads of {@link #executor}; {@code engine-timer} only schedules
+ * it, and {@code engine-io} carries streams from and to containerd.
  */
 public final class Engine implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
@@ -78,10 +77,10 @@ public final class Engine implements AutoCloseable {
     private static final Duration START_PATIENCE = Duration.ofSeconds(60);
     private static final Duration CONTAINERD_PATIENCE = Duration.ofSeconds(10);
 
-    /** What leads to containerd and to containers. */
+    /** The containerd client and the container pipes. */
     private record Connections(Containerd containerd, Pipes pipes) {}
 
-    /** What there is once the engine has started. */
+    /** The components that exist once the engine has started. */
     private record Started(
             ContainerParts parts,
             Containers containers,
@@ -118,7 +117,7 @@ public final class Engine implements AutoCloseable {
     /**
      * Begins to start an engine.
      *
-     * @throws EngineException UNAVAILABLE when this machine has not what an engine needs, with the way out
+     * @throws EngineException UNAVAILABLE, with a suggested fix, if this host does not meet the requirements
      */
     public Engine(EngineSettings settings, NodeConditions conditions) throws IOException {
         this.conditions = conditions;
@@ -135,15 +134,15 @@ public final class Engine implements AutoCloseable {
                 name -> SearchPath.find(name).isPresent());
         runtimes.paths().forEach((name, program) -> {
             if (SearchPath.find(program).isEmpty()) {
-                LOG.warn("the runtime {} is not there ({}): containers that need it cannot be started", name, program);
+                LOG.warn("runtime {} not found ({}): containers that use it cannot start", name, program);
             }
         });
         if (settings.containerd().isEmpty()) {
             String command = SearchPath.find("containerd")
-                    .orElseThrow(() -> new EngineException(
-                            EngineException.Kind.UNAVAILABLE,
-                            "there is no containerd on this machine: install it, or name the socket of one with the key"
-                                    + " containerd"));
+                    .orElseThrow(
+                            () -> new EngineException(
+                                    EngineException.Kind.UNAVAILABLE,
+                                    "containerd not found: install it, or set \"containerd\" in daemon.json to the socket of a running one"));
             process = new ContainerdProcess(command, settings.dataRoot(), settings.execRoot());
             socket = process.socket().toString();
         } else {
@@ -154,8 +153,8 @@ public final class Engine implements AutoCloseable {
             if (!Files.exists(Path.of(socket))) {
                 throw new EngineException(
                         EngineException.Kind.UNAVAILABLE,
-                        "there is no containerd at " + socket + ": start it, or take the key containerd out so that"
-                                + " skepd starts one of its own");
+                        "containerd socket " + socket + " not found: start containerd, or remove \"containerd\" from"
+                                + " daemon.json so that skepd starts its own");
             }
         }
         executor.execute(this::start);
@@ -168,7 +167,9 @@ public final class Engine implements AutoCloseable {
     private static void requireLinux() {
         if (!Epoll.isAvailable()) {
             throw new EngineException(
-                    EngineException.Kind.UNAVAILABLE, "an engine needs Linux: " + Epoll.unavailabilityCause());
+                    EngineException.Kind.UNAVAILABLE,
+                    "the engine requires Linux with epoll: "
+                            + Epoll.unavailabilityCause().getMessage());
         }
     }
 
@@ -199,9 +200,9 @@ public final class Engine implements AutoCloseable {
             started.completeExceptionally(
                     new EngineException(EngineException.Kind.UNAVAILABLE, "the engine is stopping", e));
         } catch (IOException | RuntimeException e) {
-            LOG.error("the engine cannot be started", e);
+            LOG.error("failed to start the engine", e);
             started.completeExceptionally(new EngineException(
-                    EngineException.Kind.UNAVAILABLE, "the engine could not be started: " + e.getMessage(), e));
+                    EngineException.Kind.UNAVAILABLE, "failed to start the engine: " + e.getMessage(), e));
         }
     }
 
@@ -231,7 +232,7 @@ public final class Engine implements AutoCloseable {
                     throw new InterruptedException();
                 }
                 LOG.warn(
-                        "containerd at {} does not answer, still waiting: {}",
+                        "containerd at {} is not responding, still waiting: {}",
                         socket,
                         e.getStatus().getDescription());
             }
@@ -303,7 +304,7 @@ public final class Engine implements AutoCloseable {
         } catch (TimeoutException e) {
             throw new EngineException(
                     EngineException.Kind.UNAVAILABLE,
-                    "the engine is being started: containerd at " + socket + " does not answer yet",
+                    "the engine is still starting: containerd at " + socket + " is not responding yet",
                     e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -321,7 +322,7 @@ public final class Engine implements AutoCloseable {
         return started().containers();
     }
 
-    /** Takes note of who may have images of the cluster that this node is in. */
+    /** Sets the source of image blobs from other nodes of the cluster. */
     public void peers(ImagePeers cluster) {
         peers = cluster;
     }
@@ -345,7 +346,7 @@ public final class Engine implements AutoCloseable {
                     buildFolder(),
                     buildMounts());
         } catch (IOException e) {
-            throw EngineException.internal("there is no place for a build: " + e.getMessage(), e);
+            throw EngineException.internal("failed to create build workspace: " + e.getMessage(), e);
         }
     }
 
@@ -384,7 +385,7 @@ public final class Engine implements AutoCloseable {
         return settings.execRoot().resolve("builds");
     }
 
-    /** Returns the further processes in containers; waits for the engine to start. */
+    /** Returns the exec processes; waits for the engine to start. */
     public Execs execs() {
         return started().execs();
     }
@@ -400,10 +401,9 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Returns what is other on this host than its containers, managers and other nodes say; waits for the engine to
-     * start.
+     * Returns the differences between the host's actual and desired network state; waits for the engine to start.
      *
-     * @param given what managers know, or nothing at a node that is none
+     * @param given the addresses that the managers allocated; empty on a node that is not a manager
      */
     public List<Differences.Difference> networkDifferences(List<GivenAddress> given) throws IOException {
         return started().networking().differences(given);
@@ -456,7 +456,7 @@ public final class Engine implements AutoCloseable {
         return options;
     }
 
-    /** Lets go of everything; containers run on. */
+    /** Releases all resources; containers keep running. */
     @Override
     public void close() {
         closeNetworks();
@@ -473,7 +473,7 @@ public final class Engine implements AutoCloseable {
         try {
             cgroupParent.removeIfEmpty();
         } catch (IOException e) {
-            LOG.warn("The control group {} may be left: {}", cgroupParent.path(), e.getMessage());
+            LOG.warn("failed to remove cgroup {}: {}", cgroupParent.path(), e.getMessage());
         }
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     }
@@ -490,7 +490,7 @@ public final class Engine implements AutoCloseable {
             }
             now.networking().close();
         } catch (IOException e) {
-            LOG.warn("The networks cannot be taken back as a whole: {}", e.getMessage());
+            LOG.warn("failed to clean up networks: {}", e.getMessage());
         }
     }
 }

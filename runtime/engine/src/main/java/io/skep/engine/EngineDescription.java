@@ -6,26 +6,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What an engine is made of, as users are told.
+ * The engine's components and capabilities, as reported to clients.
  *
- * @param ready whether it has started; before that what is known of its programs is empty
- * @param containerdAddress where containerd listens
- * @param containerdVersion as containerd tells it
- * @param containerdCommit as containerd tells it
- * @param namespace of containerd in which the engine's containers are
- * @param snapshotter which keeps the file systems
- * @param logDrivers names of those that can keep what a container writes
- * @param logDriver that of containers whose users name none
- * @param runtimes paths of the programs that run containers, by name
+ * @param ready whether the engine has started; until then, versions are empty
+ * @param containerdAddress containerd's socket
+ * @param containerdVersion as reported by containerd
+ * @param containerdCommit as reported by containerd
+ * @param namespace the containerd namespace of the engine's containers
+ * @param snapshotter the containerd snapshotter in use
+ * @param logDrivers names of the available log drivers
+ * @param logDriver the default log driver
+ * @param runtimes paths of the OCI runtimes, by name
  * @param runtimeVersion of the default runtime
  * @param runtimeCommit of the default runtime, or empty
- * @param securityOptions what containers are held back by, in Docker's words
- * @param init path of the program that is the first one with {@code --init}, or empty
- * @param initVersion of that program
- * @param initCommit of that program, or empty
- * @param registries how images are fetched and sent
- * @param controllers what containers can be limited in
- * @param warnings of what keeps containers from working, with the way out
+ * @param securityOptions enabled security features, in Docker's format
+ * @param init path of the binary for {@code --init}, or empty
+ * @param initVersion of that binary
+ * @param initCommit of that binary, or empty
+ * @param registries settings for pull and push
+ * @param controllers the available cgroup controllers
+ * @param warnings problems that affect containers, each with its fix
  */
 public record EngineDescription(
         boolean ready,

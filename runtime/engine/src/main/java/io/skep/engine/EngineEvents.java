@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/** Tells everyone who listens what happens to the parts of the engine; listeners must return at once. */
+/** Publishes engine events to listeners, which must not block. */
 public final class EngineEvents {
     private final List<Consumer<EngineEvent>> listeners = new CopyOnWriteArrayList<>();
 

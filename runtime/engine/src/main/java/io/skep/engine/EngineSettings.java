@@ -7,19 +7,19 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * What the engine is told.
+ * The engine's configuration.
  *
- * @param dataRoot folder of the daemon; the engine keeps everything under {@code engine} in it, a containerd of its own
- *     under {@code containerd}
- * @param execRoot where files are that end with the machine
- * @param containerd socket of a containerd that is there; empty for one that the engine starts
- * @param runtimes paths of the programs that run containers, by the name users give
- * @param defaultRuntime name of the one that is used unless a user says otherwise; empty for what is installed
- * @param cgroupParent where the cgroups of containers are made; empty for the default
- * @param registries how images are fetched and sent
- * @param networks what networks are like where nobody says
- * @param containers what containers are like where nobody says; what is not set there either is as with Docker
- * @param buildCacheBytes how much room may be taken by what is kept for builds to come
+ * @param dataRoot the daemon's data directory; the engine uses {@code engine} in it, a managed containerd
+ *     {@code containerd}
+ * @param execRoot directory for runtime state that does not survive a reboot
+ * @param containerd socket of an external containerd; empty to start a managed one
+ * @param runtimes paths of the OCI runtimes, by name
+ * @param defaultRuntime name of the default runtime; empty to choose among the installed ones
+ * @param cgroupParent parent cgroup of containers; empty for the default
+ * @param registries settings for pull and push
+ * @param networks network defaults
+ * @param containers container defaults; Docker's defaults apply to unset fields
+ * @param buildCacheBytes size limit of the build cache
  */
 public record EngineSettings(
         Path dataRoot,

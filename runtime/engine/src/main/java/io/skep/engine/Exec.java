@@ -32,12 +32,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One further process in a running container: made, started once, over.
+ * An exec process in a running container. It can be started once.
  *
- * <p>It lives in memory only. Should the engine die, the process goes on, what it writes is read and dropped by the
- * next engine ({@link #adopt}), and its exit code is lost: Docker does the same.
+ * <p>Its state is in memory only. If the engine dies, the process keeps running, the next engine discards its output
+ * ({@link #adopt}), and its exit code is lost, as with Docker.
  *
- * <p>Threads: any; {@link #lock} guards the step from made to started.
+ * <p>Thread-safe. {@link #lock} guards the transition from created to started.
  */
 public final class Exec {
     private static final Logger LOG = LoggerFactory.getLogger(Exec.class);
@@ -140,7 +140,7 @@ public final class Exec {
             try {
                 tasks.resize(container.id(), id, columns, rows);
             } catch (EngineException e) {
-                LOG.debug("the terminal of exec {} keeps its size: {}", id, e.text());
+                LOG.debug("exec {}: failed to resize terminal: {}", id, e.text());
             }
         }
         launched.countDown();
@@ -176,7 +176,7 @@ public final class Exec {
             }
             EngineException failure = e instanceof EngineException known
                     ? known
-                    : EngineException.internal("the process cannot be started: " + e.getMessage(), e);
+                    : EngineException.internal("failed to start exec process: " + e.getMessage(), e);
             int code = Container.namesNoProgram(failure.text()) ? NOT_FOUND_CODE : START_FAILED_CODE;
             // A process that has begun before its input could be opened must not go on alone.
             if (pid != 0) {
@@ -196,14 +196,14 @@ public final class Exec {
             try {
                 output.drained().get(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                LOG.debug("a process that exec {} left holds its output open", id);
+                LOG.debug("exec {}: a child process still holds its output open", id);
             }
             finish(ended.code());
             container.tell("exec_die", Map.of("execID", id, "exitCode", Integer.toString(ended.code())));
         } catch (InterruptedException e) {
-            LOG.debug("the end of exec {} is left to the next engine", id);
+            LOG.debug("exec {}: exit handling deferred to the next engine start", id);
         } catch (ExecutionException | RuntimeException e) {
-            LOG.error("The end of exec {} could not be dealt with", id, e);
+            LOG.error("exec {}: failed to handle exit", id, e);
         }
     }
 
@@ -212,7 +212,7 @@ public final class Exec {
             tasks.deleteExec(container.id(), id);
         } catch (EngineException e) {
             // The shim lets it go with its container at the latest.
-            LOG.debug("exec {} could not be taken back: {}", id, e.text());
+            LOG.debug("exec {}: failed to delete process: {}", id, e.text());
         }
         lock.lock();
         try {
@@ -225,7 +225,7 @@ public final class Exec {
             }
             AtomicFiles.deleteTree(folder(parts, container.id(), id));
         } catch (Exception e) {
-            LOG.warn("The pipes of exec {} could not be closed: {}", id, e.getMessage());
+            LOG.warn("exec {}: failed to close pipes: {}", id, e.getMessage());
         } finally {
             lock.unlock();
         }
@@ -248,7 +248,7 @@ public final class Exec {
         return open != null && open.write(bytes, offset, length);
     }
 
-    /** The client has nothing more to say: the process sees the end of its input. */
+    /** Closes the process's stdin. */
     public void endOfInput() {
         Pipes.Writing open = input;
         if (open != null) {
@@ -267,7 +267,7 @@ public final class Exec {
         tasks.resize(container.id(), id, width, height);
     }
 
-    /** Tells the process that its terminal is gone, if it runs: most end then, and what is to stay is made so. */
+    /** Sends SIGHUP to a running process, which ends it unless it is written to survive a hangup. */
     public void hangUp() {
         kill(Signals.HANG_UP);
     }
@@ -342,9 +342,9 @@ public final class Exec {
                     }
                     AtomicFiles.deleteTree(folder);
                 } catch (InterruptedException e) {
-                    LOG.debug("the end of exec {} is left to the next engine", execId);
+                    LOG.debug("exec {}: exit handling deferred to the next engine start", execId);
                 } catch (Exception e) {
-                    LOG.warn("The end of exec {} could not be dealt with: {}", execId, e.getMessage());
+                    LOG.warn("exec {}: failed to handle exit: {}", execId, e.getMessage());
                 }
             });
         }

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * All further processes of containers, by id.
+ * The exec processes of all containers, by id.
  *
- * <p>One that is over can be asked for its exit code for {@value #KEPT_MINUTES} minutes more. One that was made and
- * never started goes with the run of its container. Both are thrown out when the next one is made, so there are never
- * more than were made in that time.
+ * <p>An exited process can be inspected for {@value #KEPT_MINUTES} more minutes. One that was never started expires
+ * when its container stops. Expired entries are evicted on the next create, which bounds the table by the number
+ * created in that time.
  */
 public final class Execs {
     private static final int KEPT_MINUTES = 5;

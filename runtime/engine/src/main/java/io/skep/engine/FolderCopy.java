@@ -2,12 +2,12 @@ package io.skep.engine;
 
 import java.util.Optional;
 
-/** The copy of a client's folder, while one build has it. */
+/** The cached copy of a client's local source directory, held by one build. */
 public interface FolderCopy extends Workbench.CacheFolder {
     /**
-     * What is in a copy after a transfer that was complete.
+     * The contents of a copy after a complete transfer.
      *
-     * @param version is another whenever a file is
+     * @param version changes whenever a file changes
      */
     record State(String version, int fileCount, long sizeBytes) {}
 

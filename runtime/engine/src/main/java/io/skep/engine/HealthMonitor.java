@@ -26,11 +26,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks a container again and again, by a process in it, whether it is well, as long as one run lasts.
+ * Runs a container's health check periodically, for the duration of one run.
  *
- * <p>The next probe is due when the last one is over, so there is never more than one. A failure counts only after the
- * start period, or once the container has been well; as many in a row as {@code retries} says make it unhealthy. The
- * last {@value #PROBES_KEPT} probes are kept, with up to {@value #OUTPUT_BYTES_MAX} bytes of what each wrote.
+ * <p>The next probe is scheduled when the previous one has finished, so probes never overlap. A failure counts only
+ * after the start period, or once the container has been healthy; {@code retries} consecutive failures make it
+ * unhealthy. The last {@value #PROBES_KEPT} results are kept, each with up to {@value #OUTPUT_BYTES_MAX} bytes of
+ * output.
  */
 final class HealthMonitor {
     static final String STARTING = "starting";
@@ -167,7 +168,7 @@ final class HealthMonitor {
                 return;
             } catch (RuntimeException e) {
                 LOG.warn(
-                        "The health of container {} cannot be told: {}",
+                        "container {}: failed to run health check: {}",
                         container.record().getName(),
                         e.getMessage());
             }
@@ -218,7 +219,7 @@ final class HealthMonitor {
                 // So that no two run at a time.
                 exec.exit().get(KILL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (TimeoutException | ExecutionException late) {
-                LOG.debug("a probe of {} does not end", container.id());
+                LOG.debug("container {}: health check did not exit after SIGKILL", container.id());
             }
         } catch (ExecutionException e) {
             throw new IllegalStateException(e);

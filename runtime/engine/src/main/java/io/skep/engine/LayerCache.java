@@ -25,11 +25,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Layers that steps of builds have made, for the next build that has the same step.
+ * Caches the layers of build steps for later builds with the same step.
  *
- * <p>Each is a lease in containerd that has no end: its id says which step it was, its labels what came of it. So
- * layers and what is known of them are there together or not at all. Of more than {@value #ENTRIES_MAX}, or of more
- * bytes than there is room for, the oldest go.
+ * <p>Each entry is a permanent containerd lease: its id identifies the step and its labels describe the result, so a
+ * layer and its metadata exist together or not at all. The oldest entries are evicted beyond {@value #ENTRIES_MAX}
+ * entries or the size limit.
  */
 final class LayerCache {
     private static final int ENTRIES_MAX = 1000;

@@ -8,16 +8,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What could not be taken back when a container ended, such as its place in a network. It never keeps the end from
- * being recorded: it is tried again after pauses that double up to a minute, and before the next run. The lock of the
- * container guards it.
+ * Cleanup steps that failed when a container exited, such as releasing its network endpoints.
+ *
+ * <p>A failed step never prevents the exit from being recorded. It is retried with a delay that doubles up to a minute,
+ * and before the next run. Guarded by the container's lock.
  */
 final class Leftovers {
     private static final Logger LOG = LoggerFactory.getLogger(Leftovers.class);
     private static final Duration PAUSE_MIN = Duration.ofMillis(200);
     private static final Duration PAUSE_MAX = Duration.ofMinutes(1);
 
-    /** Takes something back; it is no error when it is gone. */
+    /** Releases a resource; succeeds if it is already gone. */
     @FunctionalInterface
     interface Step {
         void run() throws IOException;
@@ -46,7 +47,7 @@ final class Leftovers {
             left.step.run();
             return true;
         } catch (IOException | RuntimeException e) {
-            LOG.warn("{} cannot be taken back yet: {}", left.what, e.getMessage());
+            LOG.warn("failed to clean up {}, will retry: {}", left.what, e.getMessage());
             return false;
         }
     }
@@ -55,7 +56,7 @@ final class Leftovers {
         return all.isEmpty();
     }
 
-    /** The next run begins: what is still left could be its own by now. */
+    /** Drops all pending steps when a new run starts, because they could release its resources. */
     void forget() {
         all.clear();
         pause = PAUSE_MIN;

@@ -3,7 +3,10 @@ package io.skep.engine;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Names for containers whose users gave none: a quality and a bee-keeper's word, such as {@code calm_comb}. */
+/**
+ * Generates names for unnamed containers from an adjective, a beekeeping term and a number, such as
+ * {@code calm_comb42}.
+ */
 final class Names {
     private static final List<String> QUALITIES = List.of(
             "amber", "bold", "brave", "bright", "busy", "calm", "clever", "curious", "dancing", "eager", "early",

@@ -18,16 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the processes of one run of a container, or of one exec, write: it goes to the log and to everyone attached.
+ * Distributes the output of one container run or exec process to the log and to attached clients.
  *
- * <p>Whoever is attached and slow slows the container down, as with Docker; one that fails is let go. A log that cannot
- * be written, say because the disk is full, is said once and the container goes on without it until it can be again.
+ * <p>A slow client slows the container down, as with Docker; a failing one is detached. If the log cannot be written,
+ * for example on a full disk, one warning is logged and the container continues without its log until writes succeed
+ * again.
  */
 public final class Output {
     private static final Logger LOG = LoggerFactory.getLogger(Output.class);
     private static final Duration FAILURE_PAUSE = Duration.ofMinutes(1);
 
-    /** Someone who sees the bytes as they come. */
+    /** Receives output as it arrives. */
     public interface Listener {
         /** Takes bytes that are valid until it returns; an exception ends the listening. */
         void bytes(OutputStreamKind stream, byte[] bytes, int length) throws IOException, InterruptedException;
@@ -85,7 +86,7 @@ public final class Output {
                     try {
                         listener.bytes(stream, bytes, length);
                     } catch (IOException e) {
-                        LOG.debug("a client attached to {} is gone: {}", name, e.getMessage());
+                        LOG.debug("container {}: attached client disconnected: {}", name, e.getMessage());
                         listeners.remove(listener);
                     }
                 }
@@ -118,7 +119,7 @@ public final class Output {
             Instant now = clock.instant();
             // A disk that is nearly full takes a line now and then.
             if (now.isAfter(lastFailure.plus(FAILURE_PAUSE))) {
-                LOG.warn("Output of the container {} is not kept in its log: {}", name, e.getMessage());
+                LOG.warn("container {}: failed to write log, output is dropped: {}", name, e.getMessage());
             }
             lastFailure = now;
         }

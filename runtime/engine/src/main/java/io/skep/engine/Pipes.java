@@ -20,18 +20,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The named pipes through which the processes of containers are heard and fed.
+ * Reads and writes the FIFOs that carry the standard streams of container processes.
  *
- * <p>A container has two or three pipes, and reading a pipe in Java holds a thread of the system until bytes come. So
- * one thread waits for all pipes together (epoll, one shot each), and hands a pipe that is ready to the executor, where
- * it is emptied into its {@link Sink}. A pipe is watched again only when its sink took everything: a sink that takes
- * its time slows its own container down and no other.
+ * <p>A container has two or three pipes, and a blocking pipe read in Java occupies a platform thread. So one thread
+ * polls all pipes (one-shot epoll) and hands each ready pipe to the executor, which drains it into its {@link Sink}. A
+ * pipe is re-armed only after its sink has consumed everything, so a slow sink slows only its own container.
  *
- * <p>The shim of a container keeps both ends of its pipes open, so a container outlives the engine that reads it: what
- * it writes meanwhile waits in the pipe (256 KiB), and the next engine opens the same pipe and reads on. The end of a
- * pipe is seen when the shim has closed it, after the process has ended and all it wrote was copied.
+ * <p>The shim keeps both ends of its pipes open, so a container outlives the engine: its output waits in the pipe (256
+ * KiB) until the next engine reopens it. EOF arrives when the shim closes the pipe, after the process has exited and
+ * all its output was copied.
  *
- * <p>Threads: {@code engine-pipes} waits; sinks are called by the executor, never twice at a time for one pipe.
+ * <p>Thread-safe. {@code engine-pipes} polls; sinks run on the executor, never concurrently for one pipe.
  */
 final class Pipes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Pipes.class);
@@ -44,7 +43,7 @@ final class Pipes implements AutoCloseable {
     private static final long STOP = 0;
     private static final Duration RETRY = Duration.ofMillis(2);
 
-    /** Takes what comes out of a pipe. */
+    /** Consumes the data read from a pipe. */
     interface Sink {
         /**
          * Takes the next bytes, and holds the pipe up until it returns.
@@ -130,7 +129,7 @@ final class Pipes implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOG.error("The pipes of containers cannot be watched any more", e);
+            LOG.error("failed to poll container pipes", e);
         } catch (RejectedExecutionException e) {
             LOG.debug("the engine is stopping");
         }
@@ -148,7 +147,7 @@ final class Pipes implements AutoCloseable {
             LinuxFiles.close(stop);
             LinuxFiles.close(epoll);
         } catch (IOException e) {
-            LOG.warn("The pipes of containers could not be closed: {}", e.getMessage());
+            LOG.warn("failed to close container pipes: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -177,13 +176,13 @@ final class Pipes implements AutoCloseable {
                 LinuxPipes.epollRemove(epoll, fd);
                 LinuxFiles.close(fd);
             } catch (IOException e) {
-                LOG.warn("A pipe of a container could not be closed: {}", e.getMessage());
+                LOG.warn("failed to close a container pipe: {}", e.getMessage());
             }
             return true;
         }
     }
 
-    /** A pipe that is read. */
+    /** The read end of a pipe. */
     final class Reading extends Handle implements AutoCloseable {
         private final Sink sink;
         private final ReentrantLock lock = new ReentrantLock();
@@ -230,7 +229,7 @@ final class Pipes implements AutoCloseable {
                     }
                 }
             } catch (IOException e) {
-                LOG.warn("The output of a container is lost from here on: {}", e.getMessage());
+                LOG.warn("failed to read container output, further output is lost: {}", e.getMessage());
                 finish();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -261,7 +260,7 @@ final class Pipes implements AutoCloseable {
         }
     }
 
-    /** A pipe that is written. */
+    /** The write end of a pipe. */
     final class Writing extends Handle implements AutoCloseable {
         private final ReentrantLock lock = new ReentrantLock();
         private final Condition room = lock.newCondition();

@@ -12,9 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The first process of a container, known by a descriptor (pidfd) instead of its number: the kernel gives the number to
- * another process one day, the descriptor never means another one. So a signal can be sent without the runtime, whose
- * start costs more than all the rest of it. Not safe for use by several threads.
+ * A pidfd for a container's init process. Unlike a pid, it never refers to another process, so signals can be sent
+ * without the OCI runtime, whose startup would dominate the cost. Not thread-safe.
  */
 final class ProcessDescriptor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessDescriptor.class);
@@ -39,7 +38,8 @@ final class ProcessDescriptor implements AutoCloseable {
             }
             process.close();
         } catch (IOException e) {
-            LOG.debug("signals for container {} go through the runtime: {}", containerId, e.getMessage());
+            LOG.debug(
+                    "container {}: pidfd unavailable, signals go through the runtime: {}", containerId, e.getMessage());
         }
         return null;
     }

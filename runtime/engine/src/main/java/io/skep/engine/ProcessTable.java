@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
-/** The processes of a container as this machine's ps(1) shows them. */
+/** Lists a container's processes with the host's ps(1). */
 final class ProcessTable {
     private static final int OUTPUT_BYTES_MAX = 16 << 20;
 
@@ -42,10 +42,7 @@ final class ProcessTable {
             }
             return parse(output, pids);
         } catch (IOException e) {
-            throw EngineException.internal(
-                    "the processes of a container are shown by the program ps, which cannot be run here: "
-                            + e.getMessage(),
-                    e);
+            throw EngineException.internal("failed to run ps to list container processes: " + e.getMessage(), e);
         }
     }
 

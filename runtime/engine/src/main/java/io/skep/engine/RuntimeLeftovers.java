@@ -6,8 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What a runtime that was killed leaves running: the hooks of a container are its children and outlive it. They are
- * known by the folder they were started in, which is that of the container at containerd.
+ * Kills the OCI hooks that outlive a killed runtime, whose children they are. They are identified by their working
+ * directory, which is the container's bundle directory.
  */
 final class RuntimeLeftovers {
     private static final Path PROCESSES = Path.of("/proc");

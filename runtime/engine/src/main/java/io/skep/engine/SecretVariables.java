@@ -14,10 +14,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Variables of a container's process that reach no disk.
+ * Environment variables of a container process that are never written to disk.
  *
- * <p>containerd stores each specification in its database, so it gets one without them. The whole one lies in memory,
- * beside a script that stands in for the runtime: it points the bundle there and then becomes the runtime.
+ * <p>containerd stores each OCI spec in its database, so it receives a spec without them. The full spec is kept on a
+ * tmpfs, next to a wrapper script that links the bundle's config to it and then executes the runtime.
  */
 final class SecretVariables {
     private static final String SCRIPT = """
@@ -39,8 +39,8 @@ final class SecretVariables {
         for (String each : variables) {
             if (each.indexOf('\0') >= 0) {
                 // A runtime would refuse it too, and quote the value.
-                throw EngineException.invalid("the secret for the variable " + each.substring(0, each.indexOf('='))
-                        + " holds a NUL byte: mount it as a file");
+                throw EngineException.invalid("secret for environment variable " + each.substring(0, each.indexOf('='))
+                        + " contains a NUL byte: mount it as a file");
             }
         }
         this.variables = List.copyOf(variables);

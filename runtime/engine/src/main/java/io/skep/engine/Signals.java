@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** The names of Linux's signals. */
+/** Parses Linux signal names and numbers. */
 final class Signals {
     static final int HANG_UP = 1;
     static final int KILL = 9;

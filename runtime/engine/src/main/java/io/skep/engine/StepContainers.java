@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The containers in which the programs of one build run. */
+/** Runs the commands of one build in containers. */
 final class StepContainers {
     private static final Logger LOG = LoggerFactory.getLogger(StepContainers.class);
     private static final List<String> ALWAYS_MOUNTED = List.of("/etc/hosts", "/etc/resolv.conf");
@@ -54,7 +55,7 @@ final class StepContainers {
     Ran run(Tree on, Use use, CreateContainer asked, @Nullable SecretVariables secrets, Output.Listener listener)
             throws IOException, InterruptedException {
         CreateContainer marked = asked.toBuilder()
-                .setConfig(asked.getConfig().toBuilder().putLabels(Workbench.LABEL, build))
+                .setConfig(asked.getConfig().toBuilder().putLabels(Container.BUILD_LABEL, build))
                 .build();
 
         Container container = whole(() -> containers.create(
@@ -96,7 +97,10 @@ final class StepContainers {
                 var _ = heard.await(OUTPUT_PATIENCE.toSeconds(), TimeUnit.SECONDS);
                 return code == 0 ? new Ran(0, made.take(on, use, container.id(), snapshot, places)) : new Ran(code, on);
             } catch (ExecutionException e) {
-                throw new IOException("the program's end is not known: " + e.getCause(), e);
+                throw new IOException(
+                        "failed to wait for build step: "
+                                + Objects.requireNonNullElse(e.getCause(), e).getMessage(),
+                        e);
             } catch (IOException | InterruptedException | RuntimeException e) {
                 throw e;
             } catch (Exception e) {
@@ -126,7 +130,7 @@ final class StepContainers {
         try {
             containers.remove(container, true, true);
         } catch (InterruptedException | RuntimeException e) {
-            LOG.warn("a container of a build is left until the next start: {}", e.getMessage());
+            LOG.warn("build: failed to remove step container, will retry at the next engine start: {}", e.getMessage());
         }
     }
 

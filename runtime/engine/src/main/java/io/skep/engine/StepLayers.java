@@ -23,11 +23,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes layers of what the steps of one build write.
+ * Creates layers from the changes made by the steps of one build.
  *
- * <p>Each is a snapshot. Only one that may leave this engine is also packed into the content store: what a stage
- * compiles with is mostly larger than what the image keeps of it. The others are <em>loose</em>: their archive is made
- * for its digest and thrown away, and is made again if a later build ships them.
+ * <p>Each layer is a snapshot. Only layers that may be exported are also compressed into the content store, because a
+ * stage's toolchain is usually larger than what the image keeps of it. The others are <em>snapshot-only</em>: their
+ * archive is generated to compute the digest and discarded, and is generated again if a later build exports them.
  */
 final class StepLayers {
     private static final String LOOSE = "application/vnd.skep.layer.loose";
@@ -83,7 +83,10 @@ final class StepLayers {
         return describe(on, use, key, written);
     }
 
-    /** The end of an overlay. It waits until all is on the disk, and the files can be read meanwhile. */
+    /**
+     * Unmounts an overlay, optionally in the background: the unmount waits for a sync, and the files can be read
+     * meanwhile.
+     */
     private static final class Unmount implements AutoCloseable {
         private final MountedRoot files;
         private @Nullable CompletableFuture<Optional<IOException>> begun;
@@ -156,7 +159,7 @@ final class StepLayers {
         return on.with(new ContentDescriptor(PACKED, stored.digest(), stored.size()), diffId[0]);
     }
 
-    /** Packs the loose top of a tree; nothing when its files do not make the same archive any more. */
+    /** Compresses the snapshot-only top layer of a tree; empty if its files no longer give the same diff ID. */
     Optional<Tree> ship(Tree on, Tree loose) throws IOException, InterruptedException {
         List<Path> folders =
                 Layers.lowerFolders(layers.view("read-" + UUID.randomUUID(), loose.chainId(), lease.interceptor())

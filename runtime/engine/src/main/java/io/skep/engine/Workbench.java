@@ -39,14 +39,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where one image is built: trees of files that grow layer by layer, and programs that run in them.
+ * The workspace of one image build: file trees that grow layer by layer, and commands that run in them.
  *
- * <p>All that comes into being hangs on a lease and lies in a folder that end with the build; only an image that was
- * kept, and layers that are remembered, stay. What a killed engine leaves, the next one takes away.
+ * <p>Everything it creates belongs to a lease or a directory that is released when the build ends; only stored images
+ * and cached layers remain. After a crash, the next engine cleans up.
  */
 public final class Workbench implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Workbench.class);
-    static final String LABEL = "io.skep.build";
 
     private final ContainerParts parts;
 
@@ -104,7 +103,7 @@ public final class Workbench implements AutoCloseable {
                 try {
                     containers.remove(each, true, true);
                 } catch (EngineException e) {
-                    LOG.warn("a container of a build that was cut off is left: {}", e.text());
+                    LOG.warn("build: failed to remove container of an interrupted build: {}", e.text());
                 }
             }
         }
@@ -122,9 +121,9 @@ public final class Workbench implements AutoCloseable {
     }
 
     /**
-     * A tree of files as layers, the lowest first.
+     * A file tree as a list of layers, lowest first.
      *
-     * @param diffIds digests of the layers without compression
+     * @param diffIds digests of the uncompressed layers
      */
     public record Tree(List<ContentDescriptor> layers, List<String> diffIds) {
         public static final Tree EMPTY = new Tree(List.of(), List.of());
@@ -149,17 +148,17 @@ public final class Workbench implements AutoCloseable {
     }
 
     /**
-     * What is kept for builds to come.
+     * A build cache entry.
      *
-     * @param id for a layer the digest of the step that made it
-     * @param type as BuildKit names it
+     * @param id for a layer, the digest of the step that created it
+     * @param type BuildKit's name for the record type
      */
     public record Kept(String id, String type, String description, long sizeBytes, Instant created) {}
 
-    /** The files after a step of an earlier build, and when they were made. */
+    /** The cached result of a build step, and its creation time. */
     public record Remembered(Tree tree, String created) {}
 
-    /** What a layer is made for. */
+    /** The purpose of a layer, which decides whether it is compressed. */
     public enum Use {
         /** For further steps on this engine alone. */
         LOCAL,
@@ -167,13 +166,13 @@ public final class Workbench implements AutoCloseable {
         SHIPPED
     }
 
-    /** Changes files. */
+    /** Modifies a mounted file tree. */
     @FunctionalInterface
     public interface Change {
         void make(MountedRoot files) throws IOException, InterruptedException;
     }
 
-    /** Makes what is written from now on no younger than this, so that the same work makes the same layers. */
+    /** Clamps the modification times in later layers to this instant, for reproducible builds. */
     public void limitTimes(Instant latest) {
         made.limitTimes(latest);
     }
@@ -183,7 +182,7 @@ public final class Workbench implements AutoCloseable {
         return folder;
     }
 
-    /** Returns a new path for a socket, which has little room for one. */
+    /** Returns a new socket path, short enough for the limit on unix socket paths. */
     public Path socket() {
         return folder.resolve("a" + socketCount.incrementAndGet());
     }
@@ -212,14 +211,14 @@ public final class Workbench implements AutoCloseable {
         }
     }
 
-    /** Mounts files for reading; whoever asks closes it. */
+    /** Mounts files for reading; the caller closes it. */
     public MountedRoot open(Tree tree) throws IOException {
         String key = "read-" + UUID.randomUUID();
         // The lease ends with the build, and this with it.
         return MountedRoot.of(mounts, parts.layers().view(key, tree.chainId(), lease.interceptor()), true);
     }
 
-    /** Mounts a folder so that what is written there is thrown away; whoever asks closes it. */
+    /** Mounts a folder so that what is written there is thrown away; the caller closes it. */
     public MountedRoot cover(Path below) throws IOException {
         Path over = Files.createTempDirectory(folder, "cover");
         Mount overlay = Mount.newBuilder()
@@ -232,7 +231,7 @@ public final class Workbench implements AutoCloseable {
         return MountedRoot.of(mounts, List.of(overlay), false);
     }
 
-    /** Mounts an empty file system in memory, for what must not get to a disk; whoever asks closes it. */
+    /** Mounts an empty file system in memory, for what must not get to a disk; the caller closes it. */
     public MountedRoot memory() throws IOException {
         Mount memory = Mount.newBuilder()
                 .setType("tmpfs")
@@ -242,7 +241,7 @@ public final class Workbench implements AutoCloseable {
         return MountedRoot.of(mounts, List.of(memory), false);
     }
 
-    /** What happens when a program wants a folder that another one uses. */
+    /** The sharing mode of a cache mount that another step is using. */
     public enum Sharing {
         /** Both use it. */
         SHARED,
@@ -253,20 +252,20 @@ public final class Workbench implements AutoCloseable {
     }
 
     /**
-     * A folder that a program wants to find again in the next build.
+     * A request for a cache mount, which persists across builds.
      *
-     * @param mode permissions of the folder when it is made
-     * @param user whom it belongs to then
+     * @param mode permissions of the directory when it is created
+     * @param user its initial owner
      */
     public record CacheRequest(String id, Sharing sharing, int mode, int user, int group) {}
 
-    /** A folder that is kept from build to build, while it is used. */
+    /** A cache directory, held until it is closed. */
     public interface CacheFolder extends Closeable {
         Path path();
     }
 
     /**
-     * Returns a folder that is kept from build to build; whoever asks closes it.
+     * Returns a folder that is kept from build to build; the caller closes it.
      *
      * @param isFresh whether this build wants nothing of earlier ones
      */
@@ -275,7 +274,7 @@ public final class Workbench implements AutoCloseable {
     }
 
     /**
-     * Returns a folder that is kept from build to build and begins with files; whoever asks closes it.
+     * Returns a folder that is kept from build to build and begins with files; the caller closes it.
      *
      * @param isFresh whether this build wants nothing of earlier ones
      * @param path of the folder within the tree that it begins with
@@ -317,9 +316,9 @@ public final class Workbench implements AutoCloseable {
     }
 
     /**
-     * What a program left.
+     * The result of a command.
      *
-     * @param tree the files after it; those before when it failed
+     * @param tree the resulting files, or the unchanged ones if the command failed
      */
     public record Ran(int exitCode, Tree tree) {}
 
@@ -440,7 +439,7 @@ public final class Workbench implements AutoCloseable {
         try {
             AtomicFiles.deleteTree(folder);
         } catch (IOException e) {
-            LOG.warn("the files of a build are left in {} until the next start: {}", folder, e.getMessage());
+            LOG.warn("build: failed to remove {}, will retry at the next engine start: {}", folder, e.getMessage());
         }
     }
 }

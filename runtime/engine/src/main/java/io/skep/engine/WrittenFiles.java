@@ -20,8 +20,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was written on top of layers and is about to become one. It is not mounted any more, so that a change here
- * copies nothing up from below.
+ * The writable directory of a snapshot that is about to become a layer. It is no longer mounted, so changing it causes
+ * no copy-up.
  */
 final class WrittenFiles {
 

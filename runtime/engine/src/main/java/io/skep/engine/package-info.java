@@ -1,4 +1,4 @@
-/** Containers, images and their logs, on containerd. */
+/** The container engine: assembles containers, images, volumes, networks and builds on containerd. */
 @NullMarked
 package io.skep.engine;
 

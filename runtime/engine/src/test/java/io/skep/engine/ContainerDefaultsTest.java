@@ -9,7 +9,7 @@ import io.skep.engine.record.Ulimit;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What the configuration of a machine says of all its containers. */
+/** Daemon-wide container defaults. */
 class ContainerDefaultsTest {
     private static final HostConfig USUAL = HostConfig.newBuilder()
             .setLogConfig(log("local").putConfig("max-size", "10m").putConfig("cache-disabled", "true"))

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files, processes and figures of real containers. */
+/** Files, processes and statistics of real containers. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 final class ContainerFilesTest {
@@ -272,11 +272,11 @@ final class ContainerFilesTest {
             }
             assertThatThrownBy(() -> write(
                             container, "/tmp", new Tar().file("../../x", "y").bytes()))
-                    .hasMessageContaining("leads up");
+                    .hasMessageContaining("entry name contains \"..\"");
             // A link in the archive itself, and then a file through it.
             byte[] sly =
                     new Tar().link("in", outside.toString()).file("in/x", "y").bytes();
-            assertThatThrownBy(() -> write(container, "/tmp", sly)).hasMessageContaining("in the way");
+            assertThatThrownBy(() -> write(container, "/tmp", sly)).hasMessageContaining("a dangling symbolic link");
             write(
                     container,
                     "/tmp",

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The life of an engine with a containerd of its own, and with one that is there. */
+/** The engine lifecycle with a managed and with an external containerd. */
 @Timeout(120)
 final class EngineTest {
     private Path folder;
@@ -111,7 +111,8 @@ final class EngineTest {
         String socket = folder.resolve("none.sock").toString();
         assertThatThrownBy(
                         () -> new Engine(settings("lost", socket), new NodeConditions(InstantSource.system())).close())
-                .hasMessage("there is no containerd at " + socket + ": start it, or take the key containerd out so that"
-                        + " skepd starts one of its own");
+                .hasMessage(
+                        "containerd socket " + socket + " not found: start containerd, or remove \"containerd\" from"
+                                + " daemon.json so that skepd starts its own");
     }
 }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** Further processes in real containers. */
+/** Exec processes in real containers. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 final class ExecsTest {
@@ -66,7 +66,7 @@ final class ExecsTest {
         engine.clear();
     }
 
-    /** What a process wrote, each stream by itself. */
+    /** The output of a process, by stream. */
     private static final class Heard implements Output.Listener {
         final ByteArrayOutputStream out = new ByteArrayOutputStream();
         final ByteArrayOutputStream err = new ByteArrayOutputStream();

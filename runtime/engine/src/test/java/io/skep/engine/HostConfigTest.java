@@ -44,7 +44,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What users ask of the host for a container is honoured or refused by name. */
+/** Each host config option is honoured, or rejected with an error that names it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 final class HostConfigTest {
@@ -218,7 +218,7 @@ final class HostConfigTest {
                                         .setPath("/dev/null")
                                         .setRate(1000))),
                         "true"))
-                .hasMessage("/dev/null is no block device: its reads and writes cannot be limited");
+                .hasMessage("cannot limit I/O of /dev/null: not a block device");
         HostConfig.Builder weighed = host().setResources(Resources.newBuilder().setBlkioWeight(100));
         assertThat(run(weighed, "echo ran")).containsExactly("ran");
         engine.clear();
@@ -438,7 +438,7 @@ final class HostConfigTest {
         assertThat(armor.profile("", false)).isEmpty();
         assertThat(armor.profile("unconfined", false)).isEmpty();
         assertThatThrownBy(() -> armor.profile("mine", false))
-                .hasMessage("AppArmor is not enabled on this machine: the profile \"mine\" cannot be used");
+                .hasMessage("cannot use AppArmor profile \"mine\": AppArmor is not enabled on this host");
 
         Files.writeString(enabled, "Y\n");
         assertThat(armor.profile("", false)).isEqualTo("docker-default");
@@ -450,8 +450,8 @@ final class HostConfigTest {
         armor.require("docker-default");
         assertThat(folder.resolve("loaded")).content().contains("\nprofile docker-default flags=", "\ndeny mount,\n");
         assertThatThrownBy(() -> armor.require("theirs"))
-                .hasMessage("the AppArmor profile \"theirs\" is not loaded on this machine: load it with"
-                        + " apparmor_parser");
+                .hasMessage(
+                        "AppArmor profile \"theirs\" is not loaded on this host: load it with" + " apparmor_parser");
     }
 
     /** As the runtime is told it, since few machines have both versions of control groups. */
@@ -539,7 +539,7 @@ final class HostConfigTest {
         HostConfig.Builder host = host().setRuntime("crun");
         if (Host.probe().mixedCgroups()) {
             assertThatThrownBy(() -> run(host, "echo ran"))
-                    .hasMessageStartingWith("the runtime crun runs no containers on this machine")
+                    .hasMessageStartingWith("runtime crun does not support this host's hybrid cgroup")
                     .hasMessageEndingWith("systemd.unified_cgroup_hierarchy=1");
         } else {
             assertThat(run(host, "echo ran")).containsExactly("ran");
@@ -556,7 +556,7 @@ final class HostConfigTest {
         assertThat(Runtimes.of(configured, "crun", program -> true).normal()).isEqualTo("crun");
         assertThat(Runtimes.of(configured, "", program -> false).normal()).isEqualTo("runc");
         assertThatThrownBy(() -> Runtimes.of(configured, "crun", "runc"::equals))
-                .hasMessageContaining("the default runtime \"crun\" is none of the runtimes [runc]");
+                .hasMessageContaining("invalid default runtime \"crun\": expected one of [runc]");
     }
 
     @Test

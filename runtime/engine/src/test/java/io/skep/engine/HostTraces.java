@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What an engine could leave on a host, outside its own folders, by kind: taken before and after, and compared. */
+/**
+ * A snapshot of the host state that an engine could leak outside its directories, by kind, for comparison before and
+ * after a test.
+ */
 record HostTraces(Map<String, List<String>> byKind) {
     /** @param group name of the control group of the engine's containers; other engines may come and go meanwhile */
     static HostTraces of(String group) throws IOException {

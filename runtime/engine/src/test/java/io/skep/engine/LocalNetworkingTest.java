@@ -56,8 +56,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Real containers in the networks of a host that is a network namespace of the test. Another namespace is the world
- * around it: it reaches the host at 192.0.2.1 and knows no way to containers.
+ * Real containers in local networks, on a host that is a network namespace. A second namespace is the outside network:
+ * it reaches the host at 192.0.2.1 and has no route to containers.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(180)

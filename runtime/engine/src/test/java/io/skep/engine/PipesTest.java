@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Named pipes against their real other side: files opened by Java. */
+/** FIFO handling, with real files opened by Java at the other end. */
 @Timeout(60)
 final class PipesTest {
     private static final byte[] LARGE = new byte[3 << 20];

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** A layer becomes a container, against a real containerd and a real runtime. */
+/** Runs a container from a layer, against a real containerd and a real runtime. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 final class RunTest {
@@ -188,7 +188,7 @@ final class RunTest {
         String other = Digests.of(new byte[] {1});
         assertThatThrownBy(() -> layers.unpack(List.of(stored), List.of(other), lease))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("but the image's configuration names " + other);
+                .hasMessageContaining("but the image config expects " + other);
         assertThat(layers.has(other)).isFalse();
 
         byte[] noise =
@@ -230,7 +230,7 @@ final class RunTest {
         }
     }
 
-    /** A layer with a shell and what it needs. */
+    /** A layer with a busybox shell. */
     private static final class TarOfBusybox {
         byte[] bytes() throws IOException {
             byte[] busybox = Files.readAllBytes(Path.of("/bin/busybox"));

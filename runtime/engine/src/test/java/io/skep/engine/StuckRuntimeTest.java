@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** Runtimes that never answer, or run a hook that does not end: real runc, with a script in front of it. */
+/** Runtimes that hang or run a hook that hangs: the real runc behind a wrapper script. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(180)
 final class StuckRuntimeTest {
@@ -89,10 +89,9 @@ final class StuckRuntimeTest {
         }
         assertThat(engine.run(TestEngine.asked("echo", "others run"))).containsExactly("others run");
         starts.forEach((stuck, start) -> {
-            assertThatThrownBy(start::join)
-                    .hasMessageContaining("the runtime of the container did not answer within 10 s");
+            assertThatThrownBy(start::join).hasMessageContaining("container runtime did not respond within 10 s");
             assertThat(stuck.record().getState().getStatus()).isEqualTo(ContainerStatus.CREATED);
-            assertThat(stuck.record().getState().getError()).contains("did not answer");
+            assertThat(stuck.record().getState().getError()).contains("did not respond");
         });
         engine.clear();
         for (Container stuck : starts.keySet()) {

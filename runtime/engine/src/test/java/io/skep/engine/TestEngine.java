@@ -48,8 +48,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of an engine around a real containerd, with one image made of busybox and without networks; it can be
- * started again on the same folders, as after a crash.
+ * The engine's components on a real containerd, with one busybox image and by default no networking. It can be
+ * restarted on the same directories, as after a crash.
  */
 public final class TestEngine implements AutoCloseable {
     public static final LogOptions ALL = new LogOptions(true, true, false, -1, null, null);
@@ -70,7 +70,7 @@ public final class TestEngine implements AutoCloseable {
 
     public Life life;
 
-    /** An engine's life. */
+    /** One engine instance, from start to crash or close. */
     public final class Life implements AutoCloseable {
         final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
         final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
@@ -143,7 +143,7 @@ public final class TestEngine implements AutoCloseable {
         @Override
         public void detach(ContainerRecord container) {
             if (detachesThatFail.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
-                throw EngineException.internal("the networks cannot be taken back", new IOException("no buffers"));
+                throw EngineException.internal("failed to detach from networks", new IOException("no buffers"));
             }
             CompletableFuture<Void> reached = detachThatHangs.getAndSet(null);
             if (reached != null) {
@@ -153,7 +153,7 @@ public final class TestEngine implements AutoCloseable {
         }
     }
 
-    /** Makes the networks of one life of an engine. */
+    /** Creates the networking of one engine instance. */
     interface Networkings {
         Networking make(ContainerFolder folder, ExecutorService executor, Consumer<EngineEvent> events)
                 throws IOException;

@@ -230,7 +230,7 @@ final class VolumesTest {
                             mount(wanted.clone()
                                     .setVolumeOptions(VolumeOptions.newBuilder().setSubpath(path))),
                             "true"))
-                    .hasMessageContaining("there is no " + path + " in volume tree");
+                    .hasMessageContaining(path + " not found in volume tree");
         }
         assertThatThrownBy(() -> run(
                         mount(wanted.clone()

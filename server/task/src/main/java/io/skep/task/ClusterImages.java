@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Parts of images that other nodes of the cluster have, by way of a manager. */
+/** Fetches image blobs from other nodes of the cluster, relayed by a manager. */
 final class ClusterImages implements ImagePeers {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterImages.class);
 
@@ -40,7 +40,7 @@ final class ClusterImages implements ImagePeers {
         return new Questions(image);
     }
 
-    /** The questions of one pull, over one connection. */
+    /** The requests of one pull, over one connection. */
     private final class Questions implements Asking {
         private final String image;
         private @Nullable Connection connection;
@@ -62,7 +62,7 @@ final class ClusterImages implements ImagePeers {
         }
 
         private synchronized void refuse(Exception why) {
-            LOG.debug("no node is asked for {}: {}", image, why.getMessage());
+            LOG.debug("image peers: not querying other nodes for {}: {}", image, why.getMessage());
             refused = true;
         }
 
@@ -90,13 +90,18 @@ final class ClusterImages implements ImagePeers {
                 switch (e.getStatus().getCode()) {
                     // Managers of Docker and older ones know no such call; others may not let this node have it.
                     case UNIMPLEMENTED, PERMISSION_DENIED, UNAVAILABLE -> refuse(e);
-                    default -> LOG.debug("{} of {} is not with another node: {}", digest, image, e.getMessage());
+                    default ->
+                        LOG.debug(
+                                "image peers: blob {} of {} is not available from another node: {}",
+                                digest,
+                                image,
+                                e.getMessage());
                 }
             } catch (TimeoutException e) {
-                LOG.info("another node fetches {} of {} for too long", digest, image);
+                LOG.info("image peers: timed out waiting for another node to fetch blob {} of {}", digest, image);
             } finally {
                 if (!answered) {
-                    call.cancel("it is not needed any more", null);
+                    call.cancel("no longer needed", null);
                 }
             }
             return Optional.empty();
@@ -110,7 +115,7 @@ final class ClusterImages implements ImagePeers {
         }
     }
 
-    /** One part on its way. */
+    /** A blob that is being received. */
     private static final class Part extends InputStream implements ImagePeers.Answer {
         private final ImagePart head;
         private final BlockingClientCall<?, ImagePart> call;
@@ -176,7 +181,7 @@ final class ClusterImages implements ImagePeers {
                 return call.read();
             } catch (StatusException e) {
                 Status status = e.getStatus();
-                throw new IOException("another node broke off: " + status.getDescription(), e);
+                throw new IOException("transfer from another node failed: " + status.getDescription(), e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IOException("interrupted", e);
@@ -185,7 +190,7 @@ final class ClusterImages implements ImagePeers {
 
         @Override
         public void close() {
-            call.cancel("it is not needed any more", null);
+            call.cancel("no longer needed", null);
         }
     }
 }

@@ -27,15 +27,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The places of this node's own containers in networks of the swarm. Managers answer a wish for one with a task, which
- * runs for as long as the container is in the network and tells its addresses.
+ * Attaches standalone containers to swarm networks. Managers respond to an attach request with an attachment task,
+ * which carries the addresses and runs as long as the container is connected.
  */
 final class ContainerPlaces implements SwarmPlaces {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerPlaces.class);
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final String NO_CONTAINER = "name-lookup";
 
-    /** A place, from the wish for it to its end. */
+    /** The state of one attachment, from request to release. */
     private static final class Held {
         final CompletableFuture<Task> given = new CompletableFuture<>();
         final CompletableFuture<Void> over = new CompletableFuture<>();
@@ -123,7 +123,7 @@ final class ContainerPlaces implements SwarmPlaces {
             giveBack(taskId);
             throw EngineException.internal(
                     "attaching to network failed, make sure your network options are correct and check manager logs:"
-                            + " the managers gave no address in " + PATIENCE.toSeconds() + " s",
+                            + " no address was allocated within " + PATIENCE.toSeconds() + " s",
                     e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -134,7 +134,7 @@ final class ContainerPlaces implements SwarmPlaces {
         }
     }
 
-    /** Ends a place whose container ended while no agent ran. */
+    /** Releases an attachment whose container exited while no agent was running. */
     private void endIfLeft(String taskId, String container) {
         if (!waiting.contains(container)
                 && containers.get().all().stream()
@@ -168,17 +168,20 @@ final class ContainerPlaces implements SwarmPlaces {
                     asking.detach(taskId);
                 }
             } catch (TaskFailure e) {
-                LOG.info("The place {} in a network is given back later: {}", taskId, e.getMessage());
+                LOG.info(
+                        "failed to release network attachment, deferring to the task status report: task.id={}: {}",
+                        taskId,
+                        e.getMessage());
             }
         });
     }
 
-    /** Returns what becomes of the task that stands for a place. */
+    /** Returns the controller of an attachment task. */
     Controller controller(Task task) {
         return new PlaceController(task);
     }
 
-    /** A task that runs for as long as a container is in a network. */
+    /** Controls an attachment task, which runs as long as its container is connected. */
     private final class PlaceController implements Controller {
         private final Task task;
 

@@ -27,14 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One task of a swarm as a container of this engine.
+ * Runs one swarm task as a container.
  *
- * <p>Each operation has a virtual thread of its own. What changes the engine is never interrupted, so that nothing is
- * left half done; a cancelled operation gives up waiting, or the pull of its image, and ends when its present call has
- * returned.
+ * <p>Each operation has its own virtual thread. Calls that change the engine are never interrupted, so nothing is left
+ * half done: a cancelled operation abandons a wait or an image pull, and otherwise ends when its current call returns.
  *
- * <p>A container that has been started once is not started again: whatever the next operation asks, its end is the end
- * of the task.
+ * <p>A container is started at most once. Its exit ends the task, whichever operation follows.
  */
 final class EngineController implements Controller {
     private static final Logger LOG = LoggerFactory.getLogger(EngineController.class);
@@ -55,12 +53,12 @@ final class EngineController implements Controller {
 
     // ---- operations
 
-    /** Work of one operation. */
+    /** The body of one operation. */
     private interface Work {
         void run(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException;
     }
 
-    /** The wish that an operation ends, and what wakes it to look. */
+    /** The cancellation flag of an operation, and the semaphore that wakes it. */
     private static final class Cancellation {
         private final Semaphore wake = new Semaphore(0);
         private volatile boolean wished;
@@ -107,7 +105,7 @@ final class EngineController implements Controller {
                 work.run(cancellation);
                 ended.complete(null);
             } catch (EngineException e) {
-                LOG.debug("task {}: {} failed", taskId, name, e);
+                LOG.debug("task operation failed: task.id={} operation={}", taskId, name, e);
                 ended.completeExceptionally(
                         e.kind() == EngineException.Kind.UNAVAILABLE
                                 ? TaskFailure.temporary(e.text())
@@ -212,7 +210,7 @@ final class EngineController implements Controller {
             return "";
         } catch (EngineException e) {
             cancellation.check();
-            LOG.info("task {}: the image was not pulled: {}", wanted.name(), e.text());
+            LOG.info("failed to pull image: task.id={} service.id={}: {}", taskId, task.getServiceId(), e.text());
             return e.text();
         } catch (InterruptedException e) {
             cancellation.check();
@@ -271,7 +269,7 @@ final class EngineController implements Controller {
         ContainerState state = found.record().getState();
         failIfStoppedAtShutdown(state);
         if (isRunning(state)) {
-            LOG.info("task {} is not healthy; it is stopped", taskId);
+            LOG.info("stopping unhealthy task: task.id={} service.id={}", taskId, task.getServiceId());
             stop(found, "", grace());
             throw TaskFailure.exited(found.record().getState().getExitCode(), UNHEALTHY);
         }
@@ -355,7 +353,7 @@ final class EngineController implements Controller {
     private Container require() throws TaskFailure {
         Container found = find();
         if (found == null) {
-            throw TaskFailure.fatal("the container of the task was removed");
+            throw TaskFailure.fatal("task container was removed");
         }
         return found;
     }

@@ -37,10 +37,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the tasks of a swarm as containers of this engine.
+ * Runs swarm tasks as containers of this engine.
  *
- * <p>A task's container is known by its label, so whoever asks for a task again, this agent or the next, finds what is
- * there and goes on with it. The engine may still be starting: nothing here waits for it but the threads of operations.
+ * <p>A task's container is identified by a label, so this agent or a restarted one finds an existing container and
+ * resumes with it. The engine may still be starting: only the threads of operations wait for it.
  */
 public final class EngineExecutor implements Executor, AutoCloseable {
     private final Supplier<Containers> containers;
@@ -283,7 +283,7 @@ public final class EngineExecutor implements Executor, AutoCloseable {
         networks.removeAll();
     }
 
-    /** Hears nothing any more; what runs goes on. */
+    /** Unsubscribes from engine events; containers keep running. */
     @Override
     public void close() throws Exception {
         listening.close();

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the engine's networks what managers say of this node's place in them: the newest, one at a time, as soon as the
- * engine has started.
+ * Applies the node's network configuration from the managers to the engine, as soon as the engine has started. Updates
+ * are serialized, and only the latest is applied.
  */
 final class NodePlace {
     private static final Logger LOG = LoggerFactory.getLogger(NodePlace.class);
@@ -94,7 +94,7 @@ final class NodePlace {
                             .map(each -> Enrolment.address(each.getAddr()))
                             .toList());
         } catch (IOException | EngineException | IllegalArgumentException e) {
-            LOG.error("This node does not take part in the networks of its swarm yet: {}", e.getMessage());
+            LOG.error("failed to configure swarm networking on this node, will retry: {}", e.getMessage());
             again(next);
         }
     }

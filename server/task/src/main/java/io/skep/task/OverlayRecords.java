@@ -8,7 +8,7 @@ import io.skep.wire.IPAMConfig;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkSpec;
 
-/** Reads the networks that reach over the nodes of a swarm as this engine keeps its own. */
+/** Converts swarm overlay networks to the engine's network records. */
 final class OverlayRecords {
     private OverlayRecords() {}
 

@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What other nodes shall know of a task in one of its overlay networks. */
+/** Builds the announcement that tells other nodes about a task's endpoint in an overlay network. */
 final class TaskAnnouncement {
     private TaskAnnouncement() {}
 

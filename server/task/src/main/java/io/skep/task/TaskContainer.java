@@ -41,14 +41,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a task of a swarm is as a container: its name, and what the engine is asked to make.
+ * The container name and create request for a swarm task.
  *
- * <p>Pure: the same task on the same node is always the same container. What this node can never give to a task is
- * refused here, by name; what it can give to containers only sometimes, such as a bind whose source has to be there, is
- * refused by the engine when it makes the container.
+ * <p>The translation is pure: the same task on the same node always gives the same container. Options that this node
+ * never supports are rejected here, with an error that names them. Conditions that vary, such as a missing bind source,
+ * are checked by the engine when it creates the container.
  *
  * @param name of the container
- * @param create what the engine is asked to make; without the task's secrets and configs
+ * @param create the create request, without the task's secrets and configs
  */
 record TaskContainer(String name, CreateContainer create) {
     static final String LABEL = "com.docker.swarm.";
@@ -69,7 +69,7 @@ record TaskContainer(String name, CreateContainer create) {
      */
     static TaskContainer of(Task task, TaskNode node) {
         if (!task.getSpec().hasContainer()) {
-            throw EngineException.invalid("a node of Skep runs tasks that are containers; this one is of the kind "
+            throw EngineException.invalid("Skep nodes run only container tasks: unsupported task runtime "
                     + (task.getSpec().hasGeneric() ? task.getSpec().getGeneric().getKind() : "network attachment"));
         }
         TaskPlaceholders placeholders = new TaskPlaceholders(task, node);
@@ -237,7 +237,7 @@ record TaskContainer(String name, CreateContainer create) {
     private static List<String> securityOptions(Privileges privileges) {
         List<String> options = new ArrayList<>();
         if (privileges.hasCredentialSpec()) {
-            throw EngineException.invalid("a credential spec is only understood by nodes with Windows");
+            throw EngineException.invalid("credential specs are supported only on Windows nodes");
         }
         Privileges.SELinuxContext context = privileges.getSelinuxContext();
         if (context.getDisable()) {
@@ -254,7 +254,7 @@ record TaskContainer(String name, CreateContainer create) {
             case UNCONFINED -> options.add("seccomp=unconfined");
             case CUSTOM ->
                 options.add("seccomp=" + privileges.getSeccomp().getProfile().toString(StandardCharsets.UTF_8));
-            case UNRECOGNIZED -> throw EngineException.invalid("this seccomp mode is not known");
+            case UNRECOGNIZED -> throw EngineException.invalid("unknown seccomp mode");
         }
         if (privileges.getApparmor().getMode() == Privileges.AppArmorOpts.AppArmorMode.DISABLED) {
             options.add("apparmor=unconfined");
@@ -278,7 +278,7 @@ record TaskContainer(String name, CreateContainer create) {
                 : name(task.getNetworks(0).getNetwork());
     }
 
-    /** Returns the places in networks that the node has made for itself. */
+    /** Returns the task's endpoints in node-local and overlay networks. */
     private static NetworkingConfig networking(Task task) {
         NetworkingConfig.Builder networking = NetworkingConfig.newBuilder();
         for (NetworkAttachment attachment : task.getNetworksList()) {
@@ -294,23 +294,23 @@ record TaskContainer(String name, CreateContainer create) {
                 networking.putEndpointsConfig(name(network), place(attachment));
             } else if (!TaskNetworks.isPredefined(network) || !PREDEFINED_NETWORKS.contains(name(network))) {
                 String driver = network.getDriverState().getName();
-                throw EngineException.invalid("network \"" + name(network) + "\" (driver "
-                        + (driver.isEmpty() ? "overlay" : driver)
-                        + ") is out of reach: a node with Skep's engine gives tasks the networks bridge, host and none,"
-                        + " and those of the drivers bridge, macvlan, ipvlan and overlay;"
-                        + " let the service run on nodes with Docker's engine, or without this network");
+                throw EngineException.invalid(
+                        "network \"" + name(network) + "\" (driver " + (driver.isEmpty() ? "overlay" : driver)
+                                + ") is not supported: Skep nodes support the networks bridge, host and none,"
+                                + " and the drivers bridge, macvlan, ipvlan and overlay;"
+                                + " run the service on Docker Engine nodes, or without this network");
             }
         }
         return networking.build();
     }
 
-    /** Returns the place that managers gave a task in a network of all nodes. */
+    /** Returns the endpoint that the managers allocated to a task in an overlay network. */
     static EndpointSettings place(NetworkAttachment attachment) {
         Network network = attachment.getNetwork();
         if (OverlayRecords.of(network).containsOptions(LocalNetwork.OPTION_ENCRYPTED)
                 && !Ipsec.isPossible(NetworkNamespace.ofProcess())) {
             throw EngineException.invalid("network \"" + name(network) + "\" is encrypted, and " + Ipsec.IMPOSSIBLE
-                    + ", let the service run on other nodes, or make the network without the option "
+                    + ", run the service on other nodes, or create the network without the option "
                     + LocalNetwork.OPTION_ENCRYPTED);
         }
         EndpointIpamConfig.Builder addresses = EndpointIpamConfig.newBuilder();
@@ -369,8 +369,9 @@ record TaskContainer(String name, CreateContainer create) {
                 }
             }
             case NPIPE, CLUSTER, UNRECOGNIZED ->
-                throw EngineException.invalid("invalid mount config for \"" + mount.getTarget() + "\": a node of Skep"
-                        + " has no mounts of type \"" + made.getType() + "\"; it has bind, volume and tmpfs");
+                throw EngineException.invalid(
+                        "invalid mount config for \"" + mount.getTarget() + "\": Skep nodes do not support"
+                                + " mount type \"" + made.getType() + "\"; use bind, volume or tmpfs");
         }
         return made.build();
     }
@@ -403,7 +404,7 @@ record TaskContainer(String name, CreateContainer create) {
                 options.add(words.build());
             }
         } catch (JsonException | ClassCastException e) {
-            throw EngineException.invalid("invalid tmpfs options " + json + ": a list of lists of words is wanted");
+            throw EngineException.invalid("invalid tmpfs options " + json + ": expected a JSON array of string arrays");
         }
         return options;
     }

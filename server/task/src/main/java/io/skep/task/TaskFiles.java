@@ -32,14 +32,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The secrets and configs of tasks, as files that are never on a disk.
+ * Provides the secrets and configs of tasks as files that are never written to disk.
  *
- * <p>Each task has a folder of its own in a file system in memory, with one file for each secret and config, of the
- * owner and mode that the service names; they are mounted into its container. Where the folder is not in memory anyway,
- * as {@code /run} is, one is mounted when the first such task comes and taken away with the last.
+ * <p>Each task has a directory on a tmpfs with one file per secret and config, with the owner and mode from the service
+ * spec. The files are bind-mounted into its container. Unless the directory is already in memory, as {@code /run} is, a
+ * tmpfs is mounted for the first such task and unmounted after the last.
  *
- * <p>Bounded by what the managers send: at most 500 KiB for each secret, 1000 KiB for each config. Safe for use by many
- * threads; what changes the folder is done by one at a time.
+ * <p>The size is bounded by the managers: at most 500 KiB per secret and 1000 KiB per config. Thread-safe; changes to
+ * the directory are serialized.
  */
 final class TaskFiles {
     private static final Logger LOG = LoggerFactory.getLogger(TaskFiles.class);
@@ -82,7 +82,7 @@ final class TaskFiles {
         Filling filling = new Filling(task, node);
         for (SecretReference reference : spec.getSecretsList()) {
             if (!reference.hasFile()) {
-                throw EngineException.invalid("secret " + reference.getSecretName() + " has no file as its target");
+                throw EngineException.invalid("secret " + reference.getSecretName() + " has no file target");
             }
             FileTarget target = reference.getFile();
             String path = target.getName().startsWith("/") ? target.getName() : SECRETS + target.getName();
@@ -159,7 +159,7 @@ final class TaskFiles {
             return Integer.parseUnsignedInt(text);
         } catch (NumberFormatException e) {
             throw EngineException.invalid(
-                    "the " + what + " \"" + text + "\" of the file " + target.getName() + " is no number");
+                    "invalid " + what + " \"" + text + "\" for file " + target.getName() + ": expected a number");
         }
     }
 
@@ -182,11 +182,11 @@ final class TaskFiles {
             }
             Files.delete(folder);
         } catch (IOException e) {
-            LOG.warn("{} could not be taken away: {}", folder, e.getMessage());
+            LOG.warn("failed to remove {}: {}", folder, e.getMessage());
         }
     }
 
-    /** What the files of one task hold. */
+    /** Renders the secrets and configs of one task, expanding templates. */
     private final class Filling {
         private final Task task;
         private final TaskPlaceholders placeholders;
@@ -222,7 +222,7 @@ final class TaskFiles {
             }
             if (!templating.getName().equals(GOLANG)) {
                 throw EngineException.invalid(
-                        what + " has the templating \"" + templating.getName() + "\"; only " + GOLANG + " is known");
+                        what + ": invalid template driver \"" + templating.getName() + "\": expected " + GOLANG);
             }
             return ByteString.copyFromUtf8(placeholders.expand(what, text(data), calls));
         }
@@ -231,7 +231,7 @@ final class TaskFiles {
             Secret own = secrets.get(reference.getSecretId() + "." + task.getId());
             Secret found = own == null ? secrets.get(reference.getSecretId()) : own;
             if (found == null) {
-                throw EngineException.notFound("secret " + reference.getSecretName() + " is not here");
+                throw EngineException.notFound("secret " + reference.getSecretName() + " not found on this node");
             }
             return found;
         }
@@ -239,7 +239,7 @@ final class TaskFiles {
         private Config config(ConfigReference reference) {
             Config found = configs.get(reference.getConfigId());
             if (found == null) {
-                throw EngineException.notFound("config " + reference.getConfigName() + " is not here");
+                throw EngineException.notFound("config " + reference.getConfigName() + " not found on this node");
             }
             return found;
         }

@@ -1,6 +1,6 @@
 package io.skep.task;
 
-/** The port through which tasks get the images they are made from. */
+/** Pulls the images of tasks. */
 @FunctionalInterface
 interface TaskImages {
     /**

@@ -20,7 +20,7 @@ import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The log of one task on its way to those who read it; a virtual thread of its own reads and waits for the sink. */
+/** Streams one task's log to a subscriber, on a virtual thread that blocks while the sink is busy. */
 final class TaskLog {
     private static final Logger LOG = LoggerFactory.getLogger(TaskLog.class);
 
@@ -54,7 +54,7 @@ final class TaskLog {
         } catch (InterruptedException e) {
             // Nobody reads any more.
         } catch (IOException | UnsupportedOperationException | EngineException e) {
-            LOG.info("the log of task {} cannot be read: {}", task.getId(), e.getMessage());
+            LOG.info("failed to read task log: task.id={}: {}", task.getId(), e.getMessage());
         } finally {
             sink.ended();
         }

@@ -32,18 +32,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The networks of a swarm that each node makes for itself, as a rule from settings that it keeps under a name that all
- * nodes know ({@code docker network create --config-only}). One is there while a container of a task is in it or will
- * be.
+ * Creates, announces and removes the swarm networks of tasks on this node. Node-local networks usually take their
+ * settings from a config-only network with the same name on each node ({@code docker network create --config-only}). A
+ * network exists while a task's container uses it or is about to.
  */
 final class TaskNetworks {
     private static final Logger LOG = LoggerFactory.getLogger(TaskNetworks.class);
     private static final String OVERLAY = "overlay";
 
-    /** How long nodes get to send nothing more to a task that is about to stop; a busy one may take seconds. */
+    /** Time for nodes to acknowledge an endpoint change; a busy node may take seconds. */
     private static final int NOTED_MILLIS = 10_000;
 
-    /** How long such a task then gets for what it has in hand: some connections never end. */
+    /** Time for a withdrawn task to finish its open connections; some never close. */
     private static final int IN_HAND_MILLIS = 2000;
 
     private static final int LOOK_MILLIS = 50;
@@ -173,7 +173,7 @@ final class TaskNetworks {
             try {
                 networks.get().cluster().announced().get(NOTED_MILLIS, TimeUnit.MILLISECONDS);
             } catch (ExecutionException | TimeoutException e) {
-                LOG.debug("task {} is reported as running before other nodes know it", task.getId(), e);
+                LOG.debug("reporting task as running before its endpoints were announced: task.id={}", task.getId(), e);
             }
         }
     }
@@ -207,9 +207,9 @@ final class TaskNetworks {
                 Thread.sleep(LOOK_MILLIS);
             }
         } catch (TimeoutException e) {
-            LOG.debug("not all nodes took note that task {} is about to stop", task.getId());
+            LOG.debug("not all nodes acknowledged the endpoint withdrawal: task.id={}", task.getId());
         } catch (ExecutionException | IOException e) {
-            LOG.debug("nobody knows what task {} has in hand", task.getId(), e);
+            LOG.debug("failed to wait for connections to drain: task.id={}", task.getId(), e);
         }
     }
 
@@ -241,7 +241,7 @@ final class TaskNetworks {
         try {
             networks.get().remove(network.getId());
         } catch (EngineException e) {
-            LOG.debug("network {} stays: {}", network.getName(), e.text());
+            LOG.debug("failed to remove network {}: {}", network.getName(), e.text());
         }
     }
 

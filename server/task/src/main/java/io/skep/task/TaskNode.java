@@ -1,10 +1,10 @@
 package io.skep.task;
 
 /**
- * What the tasks of a swarm may learn of the node they run on.
+ * The node properties that task templates can refer to.
  *
  * @param hostname of the node
- * @param architecture in the spelling of {@code uname}
+ * @param architecture as {@code uname} reports it
  * @param os such as linux
  */
 public record TaskNode(String hostname, String architecture, String os) {}

@@ -6,7 +6,7 @@ import io.skep.common.Template;
 import io.skep.wire.Task;
 import java.util.Map;
 
-/** Fills in the placeholders that the specification of a task may hold. */
+/** Expands the templates in a task spec. */
 final class TaskPlaceholders {
     private final Placeholders values;
 

@@ -1,4 +1,4 @@
-/** The tasks of a swarm as containers of this node. */
+/** Runs swarm tasks as containers on this node. */
 @NullMarked
 package io.skep.task;
 

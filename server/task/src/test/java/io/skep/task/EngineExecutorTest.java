@@ -64,7 +64,7 @@ final class EngineExecutorTest {
     private final BlockingQueue<TaskStatus> statuses = new LinkedBlockingQueue<>();
     private @Nullable EngineException pullFailure;
 
-    /** The part of an agent that runs tasks. */
+    /** The task-running part of an agent. */
     private final class Worker implements AutoCloseable {
         final EngineExecutor executor;
         final FileTaskStore store;
@@ -367,7 +367,7 @@ final class EngineExecutorTest {
         assertThat(told.getLast().getErr()).contains("task: non-zero exit (3)");
     }
 
-    /** Takes the lines of logs. */
+    /** Collects log lines. */
     private static final class Lines implements LogSink {
         final BlockingQueue<LogMessage> lines = new LinkedBlockingQueue<>();
         final CompletableFuture<Void> end = new CompletableFuture<>();
@@ -473,7 +473,7 @@ final class EngineExecutorTest {
                                         .setTarget("/x")),
                         "true"),
                 TaskState.RUNNING);
-        assertThat(until(TaskState.REJECTED).getLast().getErr()).contains("no mounts of type \"npipe\"");
+        assertThat(until(TaskState.REJECTED).getLast().getErr()).contains("do not support mount type \"npipe\"");
     }
 
     @Test

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Packages use each other in one direction, also those of one room, between which Maven holds no order. Read from
- * compiled classes, so that nothing is overlooked.
+ * Package dependencies are acyclic, also within a module, where Maven does not enforce it. They are read from the
+ * compiled classes, so that none is missed.
  */
 class PackageOrderTest {
     private static final Pattern PACKAGE = Pattern.compile("\\b(io/skep(?:/[a-z]+)+)/[A-Z]");

@@ -249,7 +249,7 @@ final class TaskContainerTest {
                         .setType(Mount.Type.CLUSTER)
                         .setSource("v")
                         .setTarget("/c"))))
-                .hasMessageContaining("no mounts of type \"cluster\"");
+                .hasMessageContaining("do not support mount type \"cluster\"");
         assertThatThrownBy(() -> host(spec -> spec.addMounts(Mount.newBuilder()
                         .setType(Mount.Type.TMPFS)
                         .setTmpfsOptions(Mount.TmpfsOptions.newBuilder().setOptions("{}")))))

@@ -9,12 +9,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The user a container's processes run as, looked up in the files of its image (passwd(5), group(5)).
+ * The user of a container's processes, resolved from the image's passwd(5) and group(5) files.
  *
  * @param uid user id
  * @param gid group id
- * @param groups further groups
- * @param home its home folder, or / when it has none
+ * @param groups supplementary group ids
+ * @param home the home directory, or / if there is none
  */
 public record ContainerUser(long uid, long gid, List<Long> groups, String home) {
     private static final long ID_MAX = (1L << 31) - 1;
@@ -37,7 +37,8 @@ public record ContainerUser(long uid, long gid, List<Long> groups, String home) 
             users = entries(files.text("/etc/passwd"));
             groups = entries(files.text("/etc/group"));
         } catch (IOException e) {
-            throw EngineException.internal("the users of the image cannot be read: " + e.getMessage(), e);
+            throw EngineException.internal(
+                    "failed to read /etc/passwd or /etc/group of the image: " + e.getMessage(), e);
         }
         int colon = asked.indexOf(':');
         String userName = colon < 0 ? asked : asked.substring(0, colon);

@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Follows links name by name under a root, where the kernel cannot: to what is not there yet, or through layers that
- * are not mounted.
+ * Resolves symbolic links under a root one component at a time, where the kernel cannot: for paths that do not exist
+ * yet, and in layers that are not mounted.
  */
 public final class Links {
     private static final int LINKS_MAX = 40;
 
     private Links() {}
 
-    /** Returns where a link leads, or nothing for all else; no link is on the way to it. */
+    /** Returns the target of a symbolic link, or empty for any other path. The parent directories contain no links. */
     @FunctionalInterface
     interface Reader {
         Optional<String> target(String path) throws IOException;

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The file system of a container that does not run, mounted for a moment where nobody looks. What a killed engine left
- * mounted the next one takes away.
+ * The file system of a stopped container, mounted temporarily in a private directory. After a crash, the next engine
+ * removes stale mounts.
  */
 public final class MountedRoot implements Closeable {
     private final Path target;

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** What mount(8) knows and mount(2) does not: options by their names, and which mounts there are. */
+/** Adds the features of mount(8) to mount(2): named options and the mount table. */
 public final class Mountings {
     private static final String LOWER = "lowerdir=";
 
@@ -116,10 +116,10 @@ public final class Mountings {
     }
 
     /**
-     * One mount of this process's namespace.
+     * A mount in this process's mount namespace.
      *
-     * @param shared whether mounts made under it are seen by others
-     * @param follows whether mounts that others make under it are seen here
+     * @param shared whether mounts under it propagate to its peers
+     * @param follows whether it receives mounts from a master
      */
     public record Known(Path target, boolean shared, boolean follows) {}
 

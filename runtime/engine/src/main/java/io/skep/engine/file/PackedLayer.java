@@ -13,8 +13,8 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * A layer of an image, packed from the folder that an overlay wrote to. That costs as much as was written, where a
- * comparison of two file systems costs as much as the whole image has.
+ * Creates an image layer from the upper directory of an overlay. The cost is proportional to the changes, whereas
+ * comparing two file systems is proportional to the whole image.
  */
 public final class PackedLayer {
     private static final int PIECE_BYTES = 128 << 10;
@@ -41,7 +41,7 @@ public final class PackedLayer {
             @Override
             public void write(byte[] bytes, int offset, int length) throws IOException {
                 if (Thread.currentThread().isInterrupted()) {
-                    throw new InterruptedIOException("the build was given up");
+                    throw new InterruptedIOException("build cancelled");
                 }
                 super.write(bytes, offset, length);
             }
@@ -50,7 +50,7 @@ public final class PackedLayer {
         return Digests.name(sha256.digest());
     }
 
-    /** Gzip that only stores for a while after a stretch that hardly shrank, as archives and pictures do. */
+    /** A gzip stream that suspends compression for a while after incompressible data, such as archives and pictures. */
     private static final class ThriftyGzip extends GZIPOutputStream {
         private static final int LEVEL = 4;
         private static final long TRIAL_BYTES = 256 << 10;

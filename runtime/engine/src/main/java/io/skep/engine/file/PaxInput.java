@@ -9,9 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A tar archive whose extended headers (PAX) are made text: each of their bytes becomes the letter of Latin-1 with its
- * number. They are said to be UTF-8, and whoever reads them as such loses what is none, as names from old systems and
- * the capabilities of files; read so, no byte is lost.
+ * Re-encodes the PAX extended headers of a tar stream, mapping each byte to the Latin-1 character of the same value.
+ * The headers are nominally UTF-8, but decoding them as such corrupts legacy file names and file capabilities. This
+ * mapping is lossless.
  */
 final class PaxInput extends FilterInputStream {
     private static final int BLOCK_BYTES = 512;
@@ -96,21 +96,21 @@ final class PaxInput extends FilterInputStream {
             return;
         }
         if (header.length < BLOCK_BYTES || number(header, CHECKSUM_AT, CHECKSUM_BYTES) != checksum(header)) {
-            throw EngineException.invalid("what was sent is no tar archive, or a damaged one: invalid tar header");
+            throw EngineException.invalid("not a tar archive, or a corrupt one: invalid tar header");
         }
         long size = size(header);
         if (size < 0 || size > FILE_BYTES_MAX) {
-            throw new IOException("the archive names a file of an impossible size");
+            throw new IOException("invalid tar archive: file size out of range");
         }
         char kind = (char) header[KIND_AT];
         if (kind == 'x' || kind == 'g' || kind == 'X') {
             if (size > HEADER_BYTES_MAX) {
                 throw new IOException(
-                        "an extended header of the archive is larger than " + HEADER_BYTES_MAX + " bytes");
+                        "invalid tar archive: extended header is larger than " + HEADER_BYTES_MAX + " bytes");
             }
             byte[] records = in.readNBytes((int) padded(size));
             if (records.length < padded(size)) {
-                throw new IOException("the archive ends within an extended header");
+                throw new IOException("invalid tar archive: truncated extended header");
             }
             byte[] text = asText(Arrays.copyOf(records, (int) size));
             setSize(header, text.length);
@@ -137,7 +137,7 @@ final class PaxInput extends FilterInputStream {
         while (more) {
             if (headers.size() >= HEADER_BYTES_MAX) {
                 throw new IOException(
-                        "the list of holes of a file in the archive is larger than " + HEADER_BYTES_MAX + " bytes");
+                        "invalid tar archive: sparse file map is larger than " + HEADER_BYTES_MAX + " bytes");
             }
             byte[] next = in.readNBytes(BLOCK_BYTES);
             headers.writeBytes(next);
@@ -219,7 +219,7 @@ final class PaxInput extends FilterInputStream {
             }
             int end = at + length;
             if (digit == at || end > records.length || end <= digit + 1 || records[digit] != ' ') {
-                throw new IOException("an extended header of the archive is damaged");
+                throw new IOException("invalid tar archive: malformed extended header");
             }
             String record = new String(records, digit + 1, end - digit - 1, StandardCharsets.ISO_8859_1);
             if (record.startsWith("size=")) {
@@ -240,7 +240,7 @@ final class PaxInput extends FilterInputStream {
         } catch (NumberFormatException e) {
             // It is refused like a number that no size can be.
         }
-        throw new IOException("an extended header of the archive names no size: " + text);
+        throw new IOException("invalid tar archive: invalid size in extended header: " + text);
     }
 
     /** Returns a record with its length before it, which counts its own digits. */

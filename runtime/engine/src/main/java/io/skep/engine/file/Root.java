@@ -16,11 +16,11 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A folder whose files are named as if it were the root of all: no link, and no {@code ..}, leads out of it, also not
- * one that a container changes at the same moment, because the kernel resolves each name in one step.
+ * A directory that acts as the root for path resolution. Neither a symbolic link nor {@code ..} can escape it, even if
+ * a container changes the tree concurrently, because the kernel resolves each path in one call.
  *
- * <p>A place in it is the descriptor of its folder and its last name, which is not followed; as a path of Java's it is
- * {@code /proc/self/fd/FOLDER/NAME}.
+ * <p>An entry is the file descriptor of its parent directory plus its last name, which is not followed. As a Java path
+ * it is {@code /proc/self/fd/FD/NAME}.
  */
 public final class Root implements Closeable {
     private final int fd;
@@ -39,9 +39,9 @@ public final class Root implements Closeable {
     }
 
     /**
-     * One place, whether something is there or not. It must be closed.
+     * A directory entry, which need not exist. It must be closed.
      *
-     * @param folder descriptor of the folder
+     * @param folder file descriptor of the parent directory
      * @param name empty for the root itself
      */
     public record Place(int folder, String name) implements AutoCloseable {
@@ -115,7 +115,7 @@ public final class Root implements Closeable {
             return "";
         }
         if (path.indexOf('\0') >= 0) {
-            throw EngineException.invalid("a path cannot hold the character NUL");
+            throw EngineException.invalid("invalid path: contains a NUL byte");
         }
         if (isClean(path)) {
             return path;

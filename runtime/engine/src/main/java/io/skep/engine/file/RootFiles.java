@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads small files of a root file system that is not mounted, by looking through its layers from the top.
+ * Reads small files of an unmounted root file system by searching its layers from the top.
  *
- * <p>Links are followed within the layers, as an overlay would.
+ * <p>Symbolic links are resolved within the layers, as overlayfs would.
  */
 public final class RootFiles {
     private static final int FILE_BYTES_MAX = 1 << 20;
@@ -43,7 +43,7 @@ public final class RootFiles {
             return Optional.empty();
         }
         if (Files.size(file.get()) > FILE_BYTES_MAX) {
-            throw new IOException(path + " of the image is larger than " + FILE_BYTES_MAX + " bytes");
+            throw new IOException(path + " in the image is larger than " + FILE_BYTES_MAX + " bytes");
         }
         return Optional.of(new String(Files.readAllBytes(file.get()), StandardCharsets.UTF_8));
     }

@@ -11,8 +11,8 @@ import java.time.Instant;
 import org.apache.commons.compress.archivers.tar.TarConstants;
 
 /**
- * Writes a tar archive (POSIX, with extended headers where they are needed) whose names are any bytes. For a small file
- * a library's general header takes longer than reading the file does.
+ * Writes a POSIX tar archive, with extended headers where needed, whose names may be arbitrary bytes. It is
+ * hand-written because a library's general-purpose header takes longer to write than a small file takes to read.
  */
 final class TarOutput {
     private static final int BLOCK_BYTES = TreeArchive.BLOCK_BYTES;
@@ -20,7 +20,7 @@ final class TarOutput {
     private static final byte[] MAGIC = {'u', 's', 't', 'a', 'r', 0, '0', '0'};
     private static final byte[] EXTENSION_NAME = "PaxHeaders/entry".getBytes(StandardCharsets.US_ASCII);
 
-    /** The parts of a header that are used. */
+    /** The header fields in use. */
     private enum Field {
         NAME(0, 100),
         MODE(100, 8),

@@ -39,12 +39,12 @@ import org.apache.commons.compress.archivers.tar.TarUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trees of files under a {@link Root} as tar archives, both ways: owners, permissions, times, links, devices and the
- * capabilities of files are kept.
+ * Creates and extracts tar archives of file trees under a {@link Root}, preserving owners, permissions, times, links,
+ * devices and file capabilities.
  *
- * <p>A container may change the tree meanwhile, and may mean harm. Each folder is therefore held open while it is read,
- * its files are named from it and never followed, a file is opened without waiting and looked at again before it is
- * read; a file that shrinks under the reader is filled up with zeros, as the archive has said its size already.
+ * <p>A hostile container may change the tree concurrently. So each directory is held open while it is read, its entries
+ * are opened relative to it without following links, and a file is opened non-blocking and checked again before it is
+ * read. A file that shrinks while being read is padded with zeros, because its size is already in the archive.
  */
 public final class TreeArchive {
     /** All that is in an archive begins at a multiple of it. */
@@ -71,11 +71,11 @@ public final class TreeArchive {
     private TreeArchive() {}
 
     /**
-     * What is known of a file, without following a link.
+     * File metadata, as from lstat(2).
      *
-     * @param mode kind and permission bits
-     * @param device number of the device that the file stands for
-     * @param changedNanos when anything of it was changed last, which nobody can set
+     * @param mode file type and permission bits
+     * @param device the device number of a device node
+     * @param changedNanos the ctime, which users cannot set
      */
     public record Status(
             int mode,
@@ -164,7 +164,7 @@ public final class TreeArchive {
 
     private record Inode(long fileSystem, long number) {}
 
-    /** Writes what is at a place, with all that is in it. */
+    /** Archives a directory entry recursively. */
     private static final class Writer {
         private final TarOutput tar;
         private final boolean isLayer;
@@ -208,7 +208,7 @@ public final class TreeArchive {
                 case FIFO -> put(status, entryName, TarConstants.LF_FIFO, "");
                 // A socket is nothing without who listens; archives have no kind for it.
                 case SOCKET -> {}
-                default -> throw new IOException(entryName + " is of no known kind");
+                default -> throw new IOException(entryName + ": unknown file type");
             }
         }
 
@@ -218,7 +218,7 @@ public final class TreeArchive {
 
         private void folder(Status status, int folder, String name, String entryName, int depth) throws IOException {
             if (depth > DEPTH_MAX) {
-                throw new IOException(entryName + " lies more than " + DEPTH_MAX + " folders deep");
+                throw new IOException(entryName + ": nested more than " + DEPTH_MAX + " directories deep");
             }
             if (!entryName.isEmpty()) {
                 put(status, entryName + "/", TarConstants.LF_DIR, "");
@@ -364,7 +364,7 @@ public final class TreeArchive {
                 String given = name(entry.getName());
                 String name = Root.clean(given);
                 if (given.contains("..") && List.of(given.split("/", -1)).contains("..")) {
-                    throw EngineException.invalid("the archive has a name that leads up: " + given);
+                    throw EngineException.invalid("invalid tar archive: entry name contains \"..\": " + given);
                 }
                 extract(root, folder, last.place(name), entry, tar, keepKinds);
                 if (entry.isDirectory()) {
@@ -387,7 +387,7 @@ public final class TreeArchive {
         try {
             return tar.getNextEntry();
         } catch (IllegalArgumentException e) {
-            throw new IOException("the archive is damaged: " + e.getMessage(), e);
+            throw new IOException("invalid tar archive: " + e.getMessage(), e);
         }
     }
 
@@ -407,8 +407,8 @@ public final class TreeArchive {
     }
 
     /**
-     * The folder that the last entry of an archive was unpacked in. It is held open for the next entry, as the files of
-     * a folder follow each other; wherever a container moves it meanwhile, it is one of the container's.
+     * Keeps the parent directory of the last extracted entry open, because the entries of a directory are consecutive.
+     * Wherever a container moves it meanwhile, it stays inside the container.
      */
     private static final class LastFolder implements AutoCloseable {
         private final Root root;
@@ -473,7 +473,7 @@ public final class TreeArchive {
                 Files.setAttribute(place.path(), "unix:mode", 0755, LinkOption.NOFOLLOW_LINKS);
             } catch (FileAlreadyExistsException exists) {
                 throw EngineException.invalid(
-                        "the archive wants a folder " + parent + ", but a link that leads nowhere is in the way");
+                        "failed to create directory " + parent + ": a dangling symbolic link exists at that path");
             }
         }
     }
@@ -515,7 +515,7 @@ public final class TreeArchive {
             LinuxFiles.makeNode(path, FIFO | mode, 0, 0);
         } else {
             throw EngineException.invalid(
-                    entry.getName() + " of the archive is of a kind that cannot be unpacked: " + entry.getLinkFlag());
+                    "failed to extract " + entry.getName() + ": unsupported tar entry type " + entry.getLinkFlag());
         }
         own(place, entry, mode);
     }
@@ -617,7 +617,8 @@ public final class TreeArchive {
         try (DirectoryStream<Path> folder =
                 Files.newDirectoryStream(Root.path(place.folder()).resolve("."))) {
             if (!(folder instanceof SecureDirectoryStream<Path> secure)) {
-                throw new IOException("this system cannot delete a folder that is changed at the same time");
+                throw new IOException(
+                        "failed to delete directory: SecureDirectoryStream is not supported on this system");
             }
             delete(secure, FileNames.path(place.name()));
         }

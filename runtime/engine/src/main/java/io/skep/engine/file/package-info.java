@@ -1,4 +1,4 @@
-/** Files of containers and volumes from outside, and mounts. */
+/** Safe access from the host to the files of containers and volumes: path resolution, mounts and tar archives. */
 @NullMarked
 package io.skep.engine.file;
 

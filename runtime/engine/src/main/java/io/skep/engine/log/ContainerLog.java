@@ -4,7 +4,7 @@ import io.skep.engine.record.ContainerRecord;
 import java.io.IOException;
 import java.util.List;
 
-/** Where the output of one container is kept. */
+/** Stores the output of one container. */
 public interface ContainerLog extends AutoCloseable {
     /** Takes lines that were written together. */
     void write(List<LogLine> lines) throws IOException;
@@ -32,7 +32,7 @@ public interface ContainerLog extends AutoCloseable {
     @Override
     void close() throws IOException;
 
-    /** Takes the lines that are read. */
+    /** Receives the lines that are read. */
     @FunctionalInterface
     interface Reader {
         /** Takes the next lines, at least one, as many as there were at once; false ends the reading. */

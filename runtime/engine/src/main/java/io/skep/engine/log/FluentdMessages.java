@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Lines as events of Fluentd's forward protocol, one message for each: the tag, the time, and the fields that Docker
- * gives them, in MessagePack. Not safe for use by several threads.
+ * Encodes each line as a MessagePack event of Fluentd's forward protocol: tag, time and Docker's fields. Not
+ * thread-safe.
  */
 final class FluentdMessages implements LogMessages {
     private static final int FIXED_ARRAY = 0x90;

@@ -16,15 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log of a container that goes to a server of logs; a copy is kept here for its readers.
+ * A container log that is forwarded to a log server, with a local copy for readers.
  *
- * <p>Each run of the container has a {@link Sender}: a virtual thread that sends what waits in a queue of so many
- * bytes. A server that takes lines slowly slows the container down, unless its user wants it not to wait
- * ({@code mode=non-blocking}). One that is gone, or that has taken nothing for {@link #PATIENCE_SECONDS}, never does:
- * the queue is kept until it is back, lines that find it full are not sent, and how many is said in the engine's log.
- * After the end of a run what is left is tried once more.
+ * <p>Each run has a {@link Sender}: a virtual thread that drains a queue bounded in bytes. A slow server slows the
+ * container down, unless {@code mode=non-blocking} is set. A server that is unreachable, or has accepted nothing for
+ * {@link #PATIENCE_SECONDS}, never does: the queue is kept until the server is back, lines that do not fit are dropped,
+ * and their number is logged. When a run ends, the remaining lines get one more attempt.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 final class ForwardedLog implements ContainerLog {
     private static final Logger LOG = LoggerFactory.getLogger(ForwardedLog.class);
@@ -32,11 +31,11 @@ final class ForwardedLog implements ContainerLog {
     private static final long PAUSE_SECONDS_MAX = 30;
 
     /**
-     * How lines get to a server of logs.
+     * The server, encoding and buffering of a forwarded log.
      *
-     * @param messages makes the form of the messages when a run begins, as a container may be renamed between two
-     * @param bufferBytes how much may wait
-     * @param waits whether the container waits for a slow server
+     * @param messages creates the encoder for each run, because a container may be renamed between runs
+     * @param bufferBytes capacity of the queue
+     * @param waits whether a slow server blocks the container
      */
     record Way(Function<ContainerRecord, LogMessages> messages, LogServer server, long bufferBytes, boolean waits) {}
 
@@ -143,7 +142,7 @@ final class ForwardedLog implements ContainerLog {
             }
         }
 
-        /** Waits for room, if that is wanted and promises something. */
+        /** Waits for queue capacity, in blocking mode and only while the server is healthy. */
         private boolean hasRoom(int bytes) throws InterruptedException {
             long left = TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
             while (!queue.isEmpty() && queuedBytes + bytes > way.bufferBytes()) {
@@ -176,7 +175,7 @@ final class ForwardedLog implements ContainerLog {
                     deliver(next, connection);
                 }
             } catch (InterruptedException e) {
-                LOG.debug("the engine stops before all lines of {} are sent", container);
+                LOG.debug("log driver: engine stopped before all lines of {} were sent", container);
             }
             tellLost();
         }
@@ -209,7 +208,11 @@ final class ForwardedLog implements ContainerLog {
                 } catch (IOException e) {
                     boolean again = e instanceof LogConnection.Unreachable ? rest(pauseSeconds, e) : !refused;
                     if (!again) {
-                        LOG.warn("{} lines of {} are not sent: {}", lines.size(), container, e.getMessage());
+                        LOG.warn(
+                                "log driver: failed to send {} lines of {}: {}",
+                                lines.size(),
+                                container,
+                                e.getMessage());
                         sent(lines);
                         return;
                     }
@@ -232,13 +235,16 @@ final class ForwardedLog implements ContainerLog {
             }
         }
 
-        /** Lets a server that is gone rest, until the container ends; returns false when it had ended before. */
+        /** Backs off from an unreachable server, at most until the container exits; false if it had already exited. */
         private boolean rest(long seconds, IOException why) throws InterruptedException {
             lock.lock();
             try {
                 if (healthy) {
                     LOG.warn(
-                            "The lines of {} wait, up to {} bytes: {}", container, way.bufferBytes(), why.getMessage());
+                            "log driver: server unreachable, buffering lines of {} up to {} bytes: {}",
+                            container,
+                            way.bufferBytes(),
+                            why.getMessage());
                 }
                 healthy = false;
                 changed.signalAll();
@@ -263,7 +269,7 @@ final class ForwardedLog implements ContainerLog {
                 lock.unlock();
             }
             if (count > 0) {
-                LOG.warn("{} lines of {} were not sent: its log server was too slow", count, container);
+                LOG.warn("log driver: dropped {} lines of {}: the log server was too slow", count, container);
             }
         }
     }

@@ -26,8 +26,8 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lines in the Graylog Extended Log Format (GELF 1.1), with the fields that Docker gives them: packed for UDP, and for
- * TCP each with a zero behind it.
+ * Encodes lines in the Graylog Extended Log Format (GELF 1.1) with Docker's fields: compressed for UDP, NUL-terminated
+ * for TCP.
  */
 final class GelfMessages implements LogMessages {
     private static final JsonStream STREAM = JsonStream.builder().build();
@@ -41,7 +41,7 @@ final class GelfMessages implements LogMessages {
     private static final short CHUNK_MAGIC = 0x1e0f;
     private static final int CHUNKS_MAX = 128;
 
-    /** How packets are made smaller. */
+    /** The compression of UDP messages. */
     enum Packing {
         GZIP,
         ZLIB,
@@ -83,7 +83,7 @@ final class GelfMessages implements LogMessages {
             case "none" -> Packing.NONE;
             default ->
                 throw EngineException.invalid(
-                        "gelf: invalid compression type \"" + text + "\": there are gzip, zlib and none");
+                        "gelf: invalid compression type \"" + text + "\": expected gzip, zlib or none");
         };
     }
 
@@ -91,7 +91,7 @@ final class GelfMessages implements LogMessages {
     static int level(LogConfig log) {
         String text = log.getConfigOrDefault("gelf-compression-level", "1");
         if (!text.matches("-1|[0-9]")) {
-            throw EngineException.invalid("gelf: invalid compression level \"" + text + "\": -1 to 9 are there");
+            throw EngineException.invalid("gelf: invalid compression level \"" + text + "\": expected -1 to 9");
         }
         return Integer.parseInt(text);
     }
@@ -164,7 +164,7 @@ final class GelfMessages implements LogMessages {
         return packets;
     }
 
-    /** The JDK's own takes no level. */
+    /** A gzip stream with a compression level, which the JDK's class does not expose. */
     private static final class Gzip extends GZIPOutputStream {
         Gzip(OutputStream out, int level) throws IOException {
             super(out);

@@ -8,10 +8,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
-/**
- * Lines as entries of systemd's journal, in its native protocol and with the fields that Docker gives them. Not safe
- * for use by several threads.
- */
+/** Encodes lines in the native protocol of the systemd journal, with Docker's fields. Not thread-safe. */
 final class JournalMessages implements LogMessages {
     private static final int FIELD_LENGTH_MAX = 64;
 

@@ -24,16 +24,15 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of a container as lines of JSON in a file, the format of Docker's json-file driver.
+ * A container log in the format of Docker's json-file driver: one JSON object per line.
  *
- * <p>When the file has reached its size it becomes {@code .1}, what was {@code .1} becomes {@code .2}, and the oldest
- * goes; older files may be packed. Each file has a number, the generation, that only grows. A reader keeps the file
- * open that it reads, so it loses nothing when files are renamed under it, and finds the next one by its generation; a
- * reader so slow that whole generations went away meanwhile goes on with the oldest that is left.
+ * <p>At its size limit the file is rotated to {@code .1}, {@code .1} to {@code .2}, and the oldest is deleted; rotated
+ * files may be compressed. Each file has a generation number that only increases. A reader keeps its current file open,
+ * so it loses nothing in a rotation, and finds the next file by generation. A reader so slow that generations were
+ * deleted continues with the oldest remaining one.
  *
- * <p>Threads: writers and readers from any thread; {@link #lock} guards the writing end and tells readers of news. A
- * line that a crash or a full disk left half written is closed with a line end before the next one, and readers pass it
- * over.
+ * <p>Thread-safe. {@link #lock} guards the write end and signals new lines to readers. A line torn by a crash or a full
+ * disk is terminated before the next one is written, and readers skip it.
  */
 final class JsonFileLog implements ContainerLog {
     private static final int READ_BYTES = 64 << 10;
@@ -268,7 +267,7 @@ final class JsonFileLog implements ContainerLog {
         }
     }
 
-    /** The last lines of one file: where they begin, and how many there are. */
+    /** The offset and number of the last lines of one file. */
     private record LastLines(long offsetBytes, long count) {}
 
     /**
@@ -292,7 +291,7 @@ final class JsonFileLog implements ContainerLog {
                 from -= chunk.capacity();
                 while (chunk.hasRemaining()) {
                     if (in.read(chunk, from + chunk.position()) < 0) {
-                        throw new IOException(path + " was cut while it was read");
+                        throw new IOException(path + " was truncated while being read");
                     }
                 }
                 for (int i = chunk.capacity() - 1; i >= 0; i--) {
@@ -346,8 +345,8 @@ final class JsonFileLog implements ContainerLog {
     }
 
     /**
-     * A place in the log that moves on line by line, through all files. Unless it follows it ends where the log ended
-     * when it was made: a container may write faster than anyone reads.
+     * A read position that advances through all files of the log. Unless it follows, it stops where the log ended when
+     * it was created, because a container may write faster than it is read.
      */
     private final class Cursor implements AutoCloseable {
         private final long lastGeneration = generation;

@@ -6,14 +6,12 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Numbers the pieces of lines that are too long, for logs that put them together again. Not safe for several threads.
- */
+/** Numbers the fragments of overlong lines, for log servers that reassemble them. Not thread-safe. */
 final class LinePieces {
     /**
-     * A piece of a line.
+     * A fragment of a line.
      *
-     * @param id common to all pieces of the line
+     * @param id shared by all fragments of the line
      * @param ordinal counts from 1
      */
     record Piece(String id, int ordinal, boolean last) {}

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Cuts the bytes of one stream into lines. A line longer than {@value #LINE_BYTES_MAX} bytes comes in pieces, of which
- * only the last has a line end; a character of UTF-8 is never in two of them. Not safe for use by several threads.
+ * Splits the bytes of one stream into lines. A line longer than {@value #LINE_BYTES_MAX} bytes is split into fragments,
+ * of which only the last ends in a newline; a UTF-8 character is never split. Not thread-safe.
  */
 public final class LineSplitter {
     static final int LINE_BYTES_MAX = 16 << 10;

@@ -33,11 +33,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to a server of logs, made when it is needed. For one thread, which waits; Netty's thread sends. */
+/** A lazily opened connection to a log server. Used by one thread, which blocks while Netty's event loop sends. */
 final class LogConnection implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    /** No server of logs can be reached; the lines may be sent again later. */
+    /** The log server is unreachable; the lines can be sent again later. */
     static final class Unreachable extends IOException {
         Unreachable(String text, @Nullable Throwable cause) {
             super(text, cause);
@@ -78,7 +78,7 @@ final class LogConnection implements AutoCloseable {
         open.flush();
         try {
             for (ChannelFuture each : sent) {
-                await(each, "sending to " + server.address());
+                await(each, "send to " + server.address());
             }
         } catch (IOException e) {
             close();
@@ -88,10 +88,10 @@ final class LogConnection implements AutoCloseable {
 
     private static void await(Future<?> future, String what) throws IOException, InterruptedException {
         if (!future.await(PATIENCE.toMillis())) {
-            throw new IOException(what + " took more than " + PATIENCE.toSeconds() + " s");
+            throw new IOException("failed to " + what + ": timed out after " + PATIENCE.toSeconds() + " s");
         }
         if (!future.isSuccess()) {
-            throw new IOException(what + " failed: " + future.cause().getMessage(), future.cause());
+            throw new IOException("failed to " + what + ": " + future.cause().getMessage(), future.cause());
         }
     }
 
@@ -138,10 +138,10 @@ final class LogConnection implements AutoCloseable {
         ChannelFuture connected = bootstrap.connect(address);
         Channel made = connected.channel();
         try {
-            await(connected, "connecting to " + server.address());
+            await(connected, "connect to " + server.address());
             SslHandler handshake = made.pipeline().get(SslHandler.class);
             if (handshake != null) {
-                await(handshake.handshakeFuture(), "the TLS handshake with " + server.address());
+                await(handshake.handshakeFuture(), "complete TLS handshake with " + server.address());
             }
             return made;
         } catch (IOException e) {
@@ -154,7 +154,7 @@ final class LogConnection implements AutoCloseable {
         try {
             return new InetSocketAddress(InetAddress.getByName(host), port);
         } catch (IOException e) {
-            throw new Unreachable("the host " + host + " is not known", e);
+            throw new Unreachable("failed to resolve " + host + ": no such host", e);
         }
     }
 
@@ -162,9 +162,9 @@ final class LogConnection implements AutoCloseable {
         try {
             return new InetSocketAddress(addresses.choose(host, port, PATIENCE), port);
         } catch (UnknownHostException e) {
-            throw new Unreachable("the host " + host + " is not known", e);
+            throw new Unreachable("failed to resolve " + host + ": no such host", e);
         } catch (IOException e) {
-            throw new Unreachable("connecting to " + server.address() + " failed: " + e.getMessage(), e);
+            throw new Unreachable("failed to connect to " + server.address() + ": " + e.getMessage(), e);
         }
     }
 
@@ -184,7 +184,7 @@ final class LogConnection implements AutoCloseable {
             }
             return builder.build();
         } catch (IOException | IllegalArgumentException e) {
-            throw new Unreachable("the certificates for " + server.address() + " cannot be used: " + e.getMessage(), e);
+            throw new Unreachable("failed to load TLS certificates for " + server.address() + ": " + e.getMessage(), e);
         }
     }
 
@@ -196,7 +196,7 @@ final class LogConnection implements AutoCloseable {
         }
     }
 
-    /** Passes over what a server of logs says, if it says anything. */
+    /** Discards anything that the log server sends. */
     private static final class Deaf extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {

@@ -13,11 +13,10 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * What the log of a container says with each line beside the line itself.
+ * The metadata that is logged with each line of a container.
  *
- * @param tag by which a user knows the container in a log of many; empty when none was asked for and there is no usual
- *     one
- * @param attributes the labels and variables of the container that were asked for
+ * @param tag identifies the container in a shared log; empty if none was set and the driver has no default
+ * @param attributes the selected labels and environment variables of the container
  */
 record LogDetails(String tag, Map<String, String> attributes) {
     private static final int SHORT_ID = 12;

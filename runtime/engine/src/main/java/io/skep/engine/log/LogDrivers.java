@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
 
-/** The kinds of logs there are, and the options each has. */
+/** Validates log driver options and opens container logs. */
 public final class LogDrivers {
     /** The one that is used when a user names none. */
     public static final String NORMAL = "json-file";
@@ -116,7 +116,7 @@ public final class LogDrivers {
         if (config.getType().equals(SYSLOG)) {
             LogServer.ofSyslog(config).requireFiles();
         } else if (config.getType().equals(JOURNALD) && !Files.exists(journal)) {
-            throw EngineException.invalid("journald is not enabled on this host: there is no " + journal);
+            throw EngineException.invalid("journald is not enabled on this host: " + journal + " not found");
         }
     }
 
@@ -150,7 +150,7 @@ public final class LogDrivers {
                 var _ = LogServer.ofFluentd(config);
                 if (LogMessages.truth(config, FLUENTD_ACKNOWLEDGED)) {
                     throw EngineException.invalid(
-                            FLUENTD_ACKNOWLEDGED + " is not supported: this engine waits for no answer to a line");
+                            FLUENTD_ACKNOWLEDGED + " is not supported: this engine does not wait for acknowledgements");
                 }
             }
             case "none" -> {}
@@ -312,7 +312,7 @@ public final class LogDrivers {
         try {
             return Integer.parseInt(text);
         } catch (NumberFormatException e) {
-            throw EngineException.invalid(prefix + "max-file \"" + text + "\" is no number");
+            throw EngineException.invalid("invalid " + prefix + "max-file \"" + text + "\": expected an integer");
         }
     }
 

@@ -12,10 +12,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One line of a log as JSON, just as Docker's json-file driver writes it.
+ * Encodes and decodes one log line as JSON, exactly as Docker's json-file driver writes it.
  *
- * <p>Logs have many lines, and a parser that knows any JSON and any form of a time takes ten times as long for one as
- * this, which knows what {@link #encode} writes. Not safe for use by several threads.
+ * <p>The decoder handles only what {@link #encode} writes, which makes it ten times as fast as a general JSON and
+ * timestamp parser. Not thread-safe.
  */
 final class LogEntry {
     private static final byte[] TEXT = ascii("{\"log\":\"");
@@ -165,7 +165,7 @@ final class LogEntry {
 
     private byte next() {
         if (at == end) {
-            throw new IllegalArgumentException("cut off");
+            throw new IllegalArgumentException("truncated entry");
         }
         return bytes[at++];
     }
@@ -200,7 +200,7 @@ final class LogEntry {
                 byte[] code = {next(), next(), next(), next()};
                 yield Byte.parseByte(new String(code, StandardCharsets.US_ASCII), 16);
             }
-            default -> throw new IllegalArgumentException("no escape of ours");
+            default -> throw new IllegalArgumentException("invalid escape sequence");
         };
     }
 
@@ -233,7 +233,7 @@ final class LogEntry {
 
     private static int digit(byte each) {
         if (each < '0' || each > '9') {
-            throw new IllegalArgumentException("no digit");
+            throw new IllegalArgumentException("expected a digit");
         }
         return each - '0';
     }

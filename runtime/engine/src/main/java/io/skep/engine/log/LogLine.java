@@ -6,12 +6,12 @@ import java.time.Instant;
 import java.util.Map;
 
 /**
- * One line that a container wrote, or a piece of one that is too long.
+ * One line of container output, or a fragment of an overlong line.
  *
- * @param stream where the container wrote it
+ * @param stream the stream it was written to
  * @param time when the engine read it
- * @param text with its line end; without one it is a piece, and the next line of the stream goes on
- * @param attributes what the log says of the container with each line, if its user asked for that
+ * @param text including the newline; without one it is a fragment that the stream's next line continues
+ * @param attributes container metadata selected by the log options
  */
 public record LogLine(OutputStreamKind stream, Instant time, ByteString text, Map<String, String> attributes) {
     LogLine(OutputStreamKind stream, Instant time, ByteString text) {

@@ -5,7 +5,7 @@ import io.skep.engine.record.LogConfig;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** How lines are written for those who gather the logs of many machines. */
+/** Encodes log lines for a log server. */
 @FunctionalInterface
 interface LogMessages {
     /** Returns a line as one message, or null when it is not worth one. */

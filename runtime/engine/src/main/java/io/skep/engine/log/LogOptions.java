@@ -5,12 +5,12 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which lines of a log are wanted.
+ * Selects the lines to read from a log.
  *
- * @param follow whether to wait for more, until the container ends
- * @param tail how many of the last lines, or -1 for all
- * @param since the first time wanted, or null
- * @param until the last time wanted, or null
+ * @param follow whether to wait for more lines until the container exits
+ * @param tail number of lines from the end, or -1 for all
+ * @param since the earliest time, or null
+ * @param until the latest time, or null
  */
 public record LogOptions(
         boolean stdout,

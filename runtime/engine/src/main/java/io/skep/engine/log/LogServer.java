@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Who takes the lines of containers: a program on this machine or far away. */
+/** The address and transport of a local or remote log server. */
 sealed interface LogServer {
     /** The options of the log driver syslog that are about TLS. */
     String CA_CERTIFICATE = "syslog-tls-ca-cert";
@@ -23,26 +23,26 @@ sealed interface LogServer {
     int GELF_PORT = 12201;
     int FLUENTD_PORT = 24224;
 
-    /** Takes one packet for each message. */
+    /** UDP, with one datagram per message. */
     record Udp(String host, int port) implements LogServer {}
 
-    /** Takes packets of GELF, several for a long message. */
+    /** GELF over UDP, with long messages split into chunks. */
     record Gelf(String host, int port) implements LogServer {}
 
     record Tcp(String host, int port) implements LogServer {}
 
     /**
-     * Takes a stream over TLS.
+     * A TLS stream.
      *
-     * @param ca path of the certificates that are trusted, or empty for those of the machine
-     * @param certificate path of the client's own, or empty
-     * @param key path of its key, or empty
-     * @param anybody whether the server may be anybody
+     * @param ca path of the trusted certificates, or empty for the host's CA store
+     * @param certificate path of the client certificate, or empty
+     * @param key path of the client key, or empty
+     * @param anybody whether verification of the server certificate is skipped
      */
     record Tls(String host, int port, String ca, String certificate, String key, boolean anybody)
             implements LogServer {}
 
-    /** A socket on this machine. */
+    /** A unix socket. */
     record Local(Path socket, boolean datagrams) implements LogServer {}
 
     /** Returns the address as users write it. */
@@ -122,7 +122,7 @@ sealed interface LogServer {
         int port = port(where, FLUENTD_PORT);
         if (port < 0 || where.contains("/")) {
             throw EngineException.invalid("fluentd: invalid fluentd-address \"" + address
-                    + "\": write HOST:PORT, tcp://HOST:PORT, tls://HOST:PORT or unix://PATH");
+                    + "\": expected HOST:PORT, tcp://HOST:PORT, tls://HOST:PORT or unix://PATH");
         }
         String host = host(where).isEmpty() ? "127.0.0.1" : host(where);
         return address.startsWith("tls://") ? new Tls(host, port, "", "", "", false) : new Tcp(host, port);
@@ -130,7 +130,7 @@ sealed interface LogServer {
 
     private static EngineException malformed(String address) {
         return EngineException.invalid("syslog-address should be in form proto://address, got " + address
-                + ": there are udp, tcp, tcp+tls, unix and unixgram");
+                + ": expected protocol udp, tcp, tcp+tls, unix or unixgram");
     }
 
     /** Returns the end of the host in what may have a port, and an IPv6 address in brackets. */
@@ -173,13 +173,13 @@ sealed interface LogServer {
             case Tls tls ->
                 Stream.of(tls.ca(), tls.certificate(), tls.key()).forEach(path -> {
                     if (!path.isEmpty() && !Files.isReadable(Path.of(path))) {
-                        throw EngineException.invalid("log opts of syslog-tls: " + path + " cannot be read");
+                        throw EngineException.invalid("invalid syslog-tls log option: cannot read " + path);
                     }
                 });
             case Local local -> {
                 if (!Files.exists(local.socket())) {
-                    throw EngineException.invalid("Unix syslog delivery error: there is no " + local.socket()
-                            + " on this machine; name a server that is there with the log opt syslog-address");
+                    throw EngineException.invalid("Unix syslog delivery error: " + local.socket()
+                            + " not found; set the log option syslog-address to a running server");
                 }
             }
         }

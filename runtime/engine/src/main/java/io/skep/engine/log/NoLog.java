@@ -3,7 +3,7 @@ package io.skep.engine.log;
 import io.skep.engine.record.ContainerRecord;
 import java.util.List;
 
-/** Keeps nothing. */
+/** The {@code none} log driver, which discards all output. */
 public final class NoLog implements ContainerLog {
     @Override
     public void begun(ContainerRecord container) {

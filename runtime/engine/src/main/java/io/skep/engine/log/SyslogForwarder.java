@@ -18,10 +18,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends lines of the daemon itself to a syslog, as RFC 5424 has them.
+ * Sends the daemon's own log lines to a syslog server in RFC 5424 format.
  *
- * <p>Whoever sends never waits: up to {@value #BUFFER_BYTES} bytes are kept for a syslog that is slow or away, and what
- * finds no room is not sent. Safe for use by several threads.
+ * <p>Sending never blocks: up to {@value #BUFFER_BYTES} bytes are buffered for a slow or unreachable server, and
+ * further lines are dropped. Thread-safe.
  */
 public final class SyslogForwarder implements AutoCloseable {
     private static final long BUFFER_BYTES = 1 << 20;
@@ -68,7 +68,7 @@ public final class SyslogForwarder implements AutoCloseable {
             return address;
         } catch (EngineException e) {
             throw new IllegalArgumentException(
-                    "an address is wanted, such as unixgram:///dev/log, udp://HOST:PORT or tcp://HOST:PORT", e);
+                    "expected an address such as unixgram:///dev/log, udp://HOST:PORT or tcp://HOST:PORT", e);
         }
     }
 
@@ -82,7 +82,7 @@ public final class SyslogForwarder implements AutoCloseable {
         try {
             log.write(List.of(new LogLine(OutputStreamKind.STDOUT, time, ByteString.copyFromUtf8(line))));
         } catch (IOException e) {
-            throw new IllegalStateException("a log that keeps nothing failed", e);
+            throw new IllegalStateException("unexpected write failure of the no-op log", e);
         }
     }
 

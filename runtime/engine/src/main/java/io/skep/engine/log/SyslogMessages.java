@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Lines as messages of the syslog protocol, in the forms that Docker's log driver syslog has. */
+/** Encodes lines as syslog messages, in the formats of Docker's syslog driver. */
 final class SyslogMessages implements LogMessages {
     private static final DateTimeFormatter STAMP = DateTimeFormatter.ofPattern("MMM ppd HH:mm:ss", Locale.ROOT);
     private static final DateTimeFormatter SECONDS = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ssXXX");
@@ -47,7 +47,7 @@ final class SyslogMessages implements LogMessages {
             "local6",
             "local7");
 
-    /** The forms there are. */
+    /** The values of the {@code syslog-format} option. */
     enum Form {
         /** What programs send to the syslog of their own machine. */
         LOCAL,
@@ -82,7 +82,7 @@ final class SyslogMessages implements LogMessages {
             case "rfc5424micro" -> Form.RFC5424_MICROS;
             default ->
                 throw EngineException.invalid(
-                        "Invalid syslog format \"" + text + "\": there are rfc3164, rfc5424 and rfc5424micro");
+                        "Invalid syslog format \"" + text + "\": expected rfc3164, rfc5424 or rfc5424micro");
         };
     }
 
@@ -107,7 +107,8 @@ final class SyslogMessages implements LogMessages {
     }
 
     private static EngineException invalidFacility(String text) {
-        return EngineException.invalid("invalid syslog facility \"" + text + "\": name one, such as daemon or local3");
+        return EngineException.invalid(
+                "invalid syslog facility \"" + text + "\": expected a name such as daemon or local3");
     }
 
     @Override

@@ -1,4 +1,4 @@
-/** What containers write, and where it is kept. */
+/** Container log drivers. */
 @NullMarked
 package io.skep.engine.log;
 

@@ -12,12 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The profiles of AppArmor that containers run under, where the kernel has it: Docker's default one, under its name, as
- * both engines may live on one host, or one that a user has loaded.
+ * Selects and loads the AppArmor profiles of containers, if the kernel supports them. A container runs under a profile
+ * that the user has loaded, or under Docker's default profile, which keeps its name because both engines may share a
+ * host.
  *
- * @param enabled says whether the kernel uses it
- * @param profiles lists those that are loaded
- * @param parser the program that loads them
+ * @param enabled the file that says whether AppArmor is enabled
+ * @param profiles the file that lists the loaded profiles
+ * @param parser the binary that loads profiles
  */
 public record AppArmor(Path enabled, Path profiles, Path parser) {
     public static final AppArmor OF_HOST = new AppArmor(
@@ -84,7 +85,7 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
                 return "";
             }
             throw EngineException.invalid(
-                    "AppArmor is not enabled on this machine: the profile \"" + asked + "\" cannot be used");
+                    "cannot use AppArmor profile \"" + asked + "\": AppArmor is not enabled on this host");
         }
         return !asked.isEmpty() ? asked : privileged ? SecurityOptions.UNCONFINED : DEFAULT;
     }
@@ -98,8 +99,8 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
             return;
         }
         if (!profile.equals(DEFAULT)) {
-            throw EngineException.invalid("the AppArmor profile \"" + profile
-                    + "\" is not loaded on this machine: load it with apparmor_parser");
+            throw EngineException.invalid(
+                    "AppArmor profile \"" + profile + "\" is not loaded on this host: load it with apparmor_parser");
         }
         load();
     }
@@ -127,7 +128,7 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
         }
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.onExit().join().exitValue() != 0) {
-            throw new IOException("the AppArmor profile " + DEFAULT + " cannot be loaded: " + said.strip());
+            throw new IOException("failed to load AppArmor profile " + DEFAULT + ": " + said.strip());
         }
     }
 

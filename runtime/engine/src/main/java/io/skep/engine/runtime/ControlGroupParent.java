@@ -8,9 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The control group that those of containers are made in. Runtimes make it when they need it and nobody takes it away:
- * the engine does at its end, if no container is left in it. One that was there before with a name of the user's own
- * stays, as it may have limits.
+ * The parent cgroup of containers. Runtimes create it on demand and never remove it, so the engine does on shutdown if
+ * it is empty. A user-specified cgroup that already existed is kept, because it may have limits.
  */
 public record ControlGroupParent(String path, boolean own) {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");

@@ -13,16 +13,14 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The controllers of the control groups of this machine: what containers can be limited in. Not every board has all.
+ * The cgroup controllers of this host, which determine the supported resource limits. Not every host has all of them.
  *
- * <p>Who asks for a limit that cannot be set gets a container without it and is told so, as with Docker: the same
- * service runs on all nodes.
+ * <p>As with Docker, an unsupported limit is discarded with a warning, so that the same service runs on all nodes.
  *
- * @param swap whether swap counts for the memory of containers
- * @param memoryHabits whether containers can swap more or less than others and go on without memory, as only control
- *     groups of version 1 have it
- * @param diskLimits whether the I/O rates of containers can be limited
- * @param diskWeights whether containers can have more or less of a disk than others
+ * @param swap whether swap is accounted to containers
+ * @param memoryHabits whether swappiness and disabling the OOM killer are supported (cgroup v1 only)
+ * @param diskLimits whether block I/O rate limits are supported
+ * @param diskWeights whether block I/O weights are supported
  */
 public record Controllers(
         boolean memory,
@@ -85,8 +83,8 @@ public record Controllers(
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         if (!memory) {
-            warnings.add("WARNING: No memory limit support (a Raspberry Pi has it with cgroup_enable=memory in the"
-                    + " command line of its kernel)");
+            warnings.add("WARNING: No memory limit support (on a Raspberry Pi, add cgroup_enable=memory to the"
+                    + " kernel command line)");
         }
         if (!swap) {
             warnings.add("WARNING: No swap limit support");
@@ -126,7 +124,7 @@ public record Controllers(
         }
         if (asked.getKernelMemory() > 0) {
             possible.clearKernelMemory();
-            discarded.accept("Kernels count their own memory as part of Memory. KernelMemory discarded.");
+            discarded.accept("Kernel memory is accounted as part of Memory. KernelMemory discarded.");
         }
         if (!memoryHabits && asked.hasMemorySwappiness() && asked.getMemorySwappiness() >= 0) {
             possible.clearMemorySwappiness();

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A set of processors or of memory nodes, which the kernel and users write as {@code 0-2,7}. */
+/** Validates sets of CPUs and memory nodes, written as {@code 0-2,7}. */
 public final class Cpuset {
     /** More than any kernel knows. */
     private static final int NUMBER_MAX = 8191;

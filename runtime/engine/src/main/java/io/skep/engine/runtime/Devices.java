@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The devices of this machine that a container is given. */
+/** Resolves the host devices that are passed to a container. */
 public final class Devices {
     private static final Path FOLDER = Path.of("/dev");
     private static final Set<String> NOT_FOR_CONTAINERS =
@@ -28,17 +28,17 @@ public final class Devices {
     private Devices() {}
 
     /**
-     * A device.
+     * A device node.
      *
      * @param path in the container
      * @param block whether it is a block device
      * @param mode its permission bits
-     * @param access what the container may do: r, w and m
+     * @param access its cgroup permissions: r, w and m
      */
     record Device(String path, boolean block, long major, long minor, int mode, long uid, long gid, String access) {}
 
     /**
-     * A rule about devices that need not be there.
+     * A device cgroup rule. The devices need not exist.
      *
      * @param major -1 for any
      */
@@ -63,7 +63,7 @@ public final class Devices {
             try {
                 gather(FOLDER, FOLDER.toString(), "rwm", all);
             } catch (IOException e) {
-                throw EngineException.internal("the devices of this machine cannot be listed: " + e.getMessage(), e);
+                throw EngineException.internal("failed to list host devices: " + e.getMessage(), e);
             }
         }
         for (DeviceMapping mapping : host.getResources().getDevicesList()) {
@@ -126,7 +126,7 @@ public final class Devices {
         try {
             TreeArchive.Status status = TreeArchive.Status.of(Path.of(path));
             if (status.kind() != BLOCK_DEVICE) {
-                throw EngineException.invalid(path + " is no block device: its reads and writes cannot be limited");
+                throw EngineException.invalid("cannot limit I/O of " + path + ": not a block device");
             }
             return status;
         } catch (IOException e) {

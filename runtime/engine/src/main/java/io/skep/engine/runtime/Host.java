@@ -9,12 +9,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this machine can do.
+ * The container features of this host.
  *
- * @param unifiedCgroups whether it has version 2 of control groups only
- * @param mixedCgroups whether version 2 has controllers beside those of version 1
- * @param controllers what containers can be limited in
- * @param capabilities bits of those that this engine has and can give to containers
+ * @param unifiedCgroups whether it uses cgroup v2 only
+ * @param mixedCgroups whether both cgroup v1 and v2 have controllers
+ * @param controllers the available cgroup controllers
+ * @param capabilities bit set of the capabilities that the engine has and can grant to containers
  */
 public record Host(boolean unifiedCgroups, boolean mixedCgroups, Controllers controllers, long capabilities) {
     private static final Logger LOG = LoggerFactory.getLogger(Host.class);
@@ -46,7 +46,7 @@ public record Host(boolean unifiedCgroups, boolean mixedCgroups, Controllers con
                 }
             }
         } catch (IOException | NumberFormatException e) {
-            LOG.warn("The capabilities of this process cannot be read: {}", e.getMessage());
+            LOG.warn("failed to read the daemon's capabilities: {}", e.getMessage());
         }
         return -1;
     }
@@ -55,8 +55,7 @@ public record Host(boolean unifiedCgroups, boolean mixedCgroups, Controllers con
     public String requireInit() {
         String init = init();
         if (init.isEmpty()) {
-            throw EngineException.invalid(
-                    "Init is not supported on this machine: install docker-init, tini or catatonit");
+            throw EngineException.invalid("Init is not supported on this host: install docker-init, tini or catatonit");
         }
         return init;
     }

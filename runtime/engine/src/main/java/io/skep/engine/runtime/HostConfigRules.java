@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Refuses, when a container is created, what this engine or this machine cannot do and what contradicts itself; what it
- * lets pass is honoured.
+ * Validates a host config when a container is created. Unsupported and contradictory options are rejected; all others
+ * are honoured.
  */
 public final class HostConfigRules {
     private static final long MEMORY_BYTES_MIN = 6L << 20;
@@ -31,12 +31,9 @@ public final class HostConfigRules {
             throw EngineException.invalid("invalid user namespace mode: " + host.getUsernsMode()
                     + ": UsernsMode is not supported, containers run in the user namespace of the host");
         }
-        refuse(!Set.of("", "default").contains(host.getIsolation()), "Isolation", "it is for Windows");
+        refuse(!Set.of("", "default").contains(host.getIsolation()), "Isolation", "Windows only");
         refuse(!host.getCgroup().isEmpty(), "Cgroup", "use CgroupParent or CgroupnsMode");
-        refuse(
-                host.getStorageOptCount() > 0,
-                "StorageOpt",
-                "the file systems of containers have no limits of their own here");
+        refuse(host.getStorageOptCount() > 0, "StorageOpt", "container file systems have no per-container quotas");
         if (Math.abs(host.getOomScoreAdj()) > OOM_SCORE_MAX) {
             throw EngineException.invalid(
                     "Invalid value " + host.getOomScoreAdj() + ", range for oom score adj is [-1000, 1000]");
@@ -114,11 +111,11 @@ public final class HostConfigRules {
         if (swappiness < -1 || swappiness > 100) {
             throw EngineException.invalid("Invalid value: " + swappiness + ", valid memory swappiness range is 0-100");
         }
-        refuse(unifiedCgroups && asked.getKernelMemoryTcp() > 0, "KernelMemoryTCP", "control groups v2 have none");
-        refuse(asked.getCpuCount() != 0, "CpuCount", "it is for Windows, use NanoCpus");
-        refuse(asked.getCpuPercent() != 0, "CpuPercent", "it is for Windows, use NanoCpus");
-        refuse(asked.getIoMaximumIops() != 0, "IOMaximumIOps", "it is for Windows, use BlkioDeviceReadIOps");
-        refuse(asked.getIoMaximumBandwidth() != 0, "IOMaximumBandwidth", "it is for Windows, use BlkioDeviceReadBps");
+        refuse(unifiedCgroups && asked.getKernelMemoryTcp() > 0, "KernelMemoryTCP", "cgroup v2 has no such limit");
+        refuse(asked.getCpuCount() != 0, "CpuCount", "Windows only, use NanoCpus");
+        refuse(asked.getCpuPercent() != 0, "CpuPercent", "Windows only, use NanoCpus");
+        refuse(asked.getIoMaximumIops() != 0, "IOMaximumIOps", "Windows only, use BlkioDeviceReadIOps");
+        refuse(asked.getIoMaximumBandwidth() != 0, "IOMaximumBandwidth", "Windows only, use BlkioDeviceReadBps");
         if (asked.getDeviceRequestsCount() > 0) {
             throw EngineException.invalid("could not select device driver \""
                     + asked.getDeviceRequests(0).getDriver() + "\" with capabilities: "

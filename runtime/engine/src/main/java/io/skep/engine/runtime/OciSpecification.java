@@ -28,10 +28,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What the runtime is told of a container (OCI runtime specification 1.0, config.json), made from what the user asked
- * for and with the defaults that Docker's users know.
+ * Generates a container's OCI runtime spec (version 1.0, config.json) from its configuration, with Docker's defaults.
  *
- * <p>A tree of maps and lists: the runtime reads it once, and nothing in the engine reads it again.
+ * <p>The spec is a plain tree of maps and lists, because only the runtime reads it.
  */
 public final class OciSpecification {
     /** The type under which containerd keeps the specification of a container. */
@@ -84,20 +83,20 @@ public final class OciSpecification {
     }
 
     /**
-     * What the host adds to what the user asked for.
+     * The host-specific inputs of a spec, resolved by the engine.
      *
      * @param id of the container
-     * @param uid user id of the first process
-     * @param gid group id of the first process
-     * @param groups further group ids
-     * @param networkNamespace path of the namespace to join, or empty for one of the container's own
-     * @param cgroupPath where the container is counted and limited
-     * @param unifiedCgroups whether the host has version 2 of control groups only
-     * @param mounts what is mounted beside the defaults, in their order
-     * @param capabilities bits of those that the engine can give
-     * @param joined paths of namespaces of other containers that are joined, by their kind
-     * @param devices what is there beside the devices of every container
-     * @param init path of the program that is the first process, or empty for the container's own
+     * @param uid user id of the init process
+     * @param gid group id of the init process
+     * @param groups supplementary group ids
+     * @param networkNamespace path of the namespace to join, or empty for a new one
+     * @param cgroupPath the container's cgroup
+     * @param unifiedCgroups whether the host uses cgroup v2 only
+     * @param mounts mounts in addition to the defaults, in order
+     * @param capabilities bit set of the capabilities that the engine can grant
+     * @param joined paths of other containers' namespaces to join, by type
+     * @param devices devices in addition to the defaults
+     * @param init path of the init binary, or empty to run the container's command as pid 1
      */
     public record Surroundings(
             String id,
@@ -580,7 +579,7 @@ public final class OciSpecification {
             case Boolean truth -> writer.value(truth.booleanValue());
             case BigInteger number -> writer.value(number);
             case Number number -> writer.value(number.longValue());
-            default -> throw new IllegalStateException("no JSON for " + value.getClass());
+            default -> throw new IllegalStateException("cannot encode as JSON: " + value.getClass());
         }
     }
 }

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries whether a runtime can make a container on this machine: with namespaces, mounts and a control group with
- * limits, and without a program, so that nothing of the machine's own is needed in it.
+ * Checks whether an OCI runtime can create a container on this host, with namespaces, mounts and cgroup limits. The
+ * container is never started, so it needs no host binaries.
  */
 final class RuntimeTrial {
     private static final Logger LOG = LoggerFactory.getLogger(RuntimeTrial.class);
@@ -49,19 +49,19 @@ final class RuntimeTrial {
             boolean made = trial.run("create", "--bundle", folder.toString(), NAME);
             if (!made) {
                 LOG.info(
-                        "{} makes no containers on this machine: {}",
+                        "runtime {} cannot create containers on this host: {}",
                         program,
                         Files.readString(trial.output()).strip());
             }
             return trial.run("delete", "--force", NAME) && made;
         } catch (IOException e) {
-            LOG.warn("whether {} makes containers on this machine could not be tried: {}", program, e.getMessage());
+            LOG.warn("failed to probe runtime {}: {}", program, e.getMessage());
             return false;
         } finally {
             try {
                 AtomicFiles.deleteTree(folder);
             } catch (IOException e) {
-                LOG.warn("{} is left: {}", folder, e.getMessage());
+                LOG.warn("failed to remove {}: {}", folder, e.getMessage());
             }
         }
     }

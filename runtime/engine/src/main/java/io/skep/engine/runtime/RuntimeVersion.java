@@ -10,11 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a program that runs containers, or is the first in them, says of itself.
+ * The version that an OCI runtime or init binary reports.
  *
- * @param name of the program, whatever its file is called; empty when it says nothing
- * @param version empty when it says nothing
- * @param commit empty when it says none
+ * @param name as reported, regardless of the file name; empty if unknown
+ * @param version empty if unknown
+ * @param commit empty if unknown
  */
 public record RuntimeVersion(String name, String version, String commit) {
     private static final Logger LOG = LoggerFactory.getLogger(RuntimeVersion.class);
@@ -37,7 +37,7 @@ public record RuntimeVersion(String name, String version, String commit) {
             }
             return parse(answer);
         } catch (IOException e) {
-            LOG.debug("{} does not tell its version: {}", program, e.getMessage());
+            LOG.debug("failed to get the version of {}: {}", program, e.getMessage());
             return new RuntimeVersion("", "", "");
         }
     }

@@ -16,15 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The programs that run containers, runc and crun for instance, as containerd's shim is told of them.
+ * The configured OCI runtimes, such as runc and crun, and their options for containerd's shim.
  *
- * @param paths of the programs, by the name users give
- * @param normal the name of the one that is used unless a user says otherwise
- * @param refusing names of those that run nothing on this machine
- * @param patience how long one may take for one call before it is killed
+ * @param paths of the binaries, by runtime name
+ * @param normal name of the default runtime
+ * @param refusing names of the runtimes that do not work on this host
+ * @param patience time limit for one runtime call, after which the runtime is killed
  */
 public record Runtimes(Map<String, String> paths, String normal, Set<String> refusing, Duration patience) {
-    /** Longer than a loaded board takes for anything. */
+    /** Longer than any call takes on a slow, busy host. */
     public static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(Runtimes.class);
@@ -37,7 +37,7 @@ public record Runtimes(Map<String, String> paths, String normal, Set<String> ref
         refusing = Set.copyOf(refusing);
         if (!paths.containsKey(normal)) {
             throw EngineException.invalid(
-                    "the default runtime \"" + normal + "\" is none of the runtimes " + new TreeMap<>(paths).keySet());
+                    "invalid default runtime \"" + normal + "\": expected one of " + new TreeMap<>(paths).keySet());
         }
     }
 
@@ -92,9 +92,8 @@ public record Runtimes(Map<String, String> paths, String normal, Set<String> ref
     }
 
     private static String refusal(String name) {
-        return "the runtime " + name
-                + " runs no containers on this machine, whose control groups are of version 1 and 2"
-                + " at once (/sys/fs/cgroup/unified/cgroup.controllers names some): use runc, or start the machine with"
+        return "runtime " + name + " does not support this host's hybrid cgroup v1 and v2 hierarchy"
+                + " (/sys/fs/cgroup/unified/cgroup.controllers is not empty): use runc, or boot with"
                 + " the kernel option systemd.unified_cgroup_hierarchy=1";
     }
 

@@ -17,8 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which system calls a container may make, as the runtime is told: the default, or a profile of the user's in Docker's
- * form, whose rules may depend on the architecture and on capabilities.
+ * Generates the seccomp section of an OCI spec from the default profile or from a custom profile in Docker's format,
+ * whose rules may depend on architecture and capabilities.
  */
 public final class Seccomp {
     private static final String DEFAULT = "seccomp.txt";
@@ -174,7 +174,7 @@ public final class Seccomp {
         List<Object> rules = new ArrayList<>();
         for (Object each : list(asked, "syscalls")) {
             if (!(each instanceof Map<?, ?> rule)) {
-                throw EngineException.invalid("invalid seccomp profile: a rule of syscalls is no object");
+                throw EngineException.invalid("invalid seccomp profile: each entry of syscalls must be an object");
             }
             if (applies(rule, capabilities)) {
                 Map<String, Object> told = new LinkedHashMap<>();
@@ -233,7 +233,7 @@ public final class Seccomp {
                 map.forEach((name, value) -> profile.put(String.valueOf(name), value));
                 return profile;
             }
-            throw EngineException.invalid("Decoding seccomp profile failed: it is no JSON object");
+            throw EngineException.invalid("Decoding seccomp profile failed: expected a JSON object");
         } catch (IOException e) {
             throw EngineException.invalid("Decoding seccomp profile failed: " + e.getMessage());
         }
@@ -270,7 +270,7 @@ public final class Seccomp {
     private static BigInteger whole(BigDecimal number) throws IOException {
         // A huge exponent would make a number of as many digits.
         if (number.scale() < -20) {
-            throw new IOException("a number is out of range");
+            throw new IOException("number out of range");
         }
         return number.toBigInteger();
     }

@@ -6,12 +6,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What {@code --security-opt} asks for.
+ * The parsed {@code --security-opt} values.
  *
- * @param seccomp a profile in Docker's form, {@code unconfined}, or empty for the default
- * @param apparmor name of a profile, or empty where there is no AppArmor
- * @param noNewPrivileges whether no process gets more rights by what it executes
- * @param systemPaths whether all of /proc and /sys is to be seen
+ * @param seccomp a profile in Docker's format, {@code unconfined}, or empty for the default
+ * @param apparmor a profile name, or empty on a host without AppArmor
+ * @param noNewPrivileges whether processes are prevented from gaining privileges through exec
+ * @param systemPaths whether /proc and /sys are left unmasked
  */
 public record SecurityOptions(String seccomp, String apparmor, boolean noNewPrivileges, boolean systemPaths) {
     static final String UNCONFINED = "unconfined";

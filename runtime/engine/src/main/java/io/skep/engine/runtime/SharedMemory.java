@@ -13,7 +13,9 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The {@code /dev/shm} of containers that share it with others: a tmpfs on the host while its owner runs. */
+/**
+ * Mounts the {@code /dev/shm} of containers with shareable IPC: a tmpfs on the host that exists while its owner runs.
+ */
 public final class SharedMemory {
     private static final Logger LOG = LoggerFactory.getLogger(SharedMemory.class);
 
@@ -37,7 +39,7 @@ public final class SharedMemory {
             Path others = folder.resolve(host.getIpcMode().substring(HostConfigRules.JOINED.length()));
             if (!Files.isDirectory(others)) {
                 throw EngineException.conflict(
-                        "cannot join IPC of a container that is not shareable: make it with" + " --ipc shareable");
+                        "cannot join IPC of a container that is not shareable: create it with --ipc shareable");
             }
             return bind(others);
         }
@@ -56,7 +58,7 @@ public final class SharedMemory {
             LinuxFiles.unmount(folder.resolve(container.getId()), LinuxFiles.MNT_DETACH);
             Files.deleteIfExists(folder.resolve(container.getId()));
         } catch (IOException e) {
-            LOG.warn("The shared memory of container {} is left: {}", container.getName(), e.getMessage());
+            LOG.warn("container {}: failed to unmount shared memory: {}", container.getName(), e.getMessage());
         }
     }
 }

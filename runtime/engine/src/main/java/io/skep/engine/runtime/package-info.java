@@ -1,4 +1,4 @@
-/** What a runtime is told of a container, and what this machine can do for it. */
+/** OCI runtimes and specs, and the host features that they depend on. */
 @NullMarked
 package io.skep.engine.runtime;
 

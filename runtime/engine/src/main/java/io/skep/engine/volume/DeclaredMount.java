@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A file system that this machine is set up to mount, by a line of its fstab or by a mount unit of systemd.
+ * A mount that is declared in the host's fstab or in a systemd mount unit.
  *
- * @param options with commas between
- * @param origin the file that says so
+ * @param options comma-separated
+ * @param origin the file that declares it
  */
 record DeclaredMount(Path target, String type, String options, Path origin) {
     private static final Set<String> CLUSTER_TYPES =

@@ -21,8 +21,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what users ask to have mounted, in the three forms Docker knows ({@code --volumes-from}, {@code -v} and
- * {@code --mount}), and what their image asks for; refuses what is wrong in Docker's words.
+ * Parses a container's mounts from Docker's three forms ({@code --volumes-from}, {@code -v} and {@code --mount}) and
+ * from its image's volumes. Invalid mounts are rejected with Docker's messages.
  */
 final class MountRequests {
     private static final Set<String> PROPAGATIONS =
@@ -66,9 +66,9 @@ final class MountRequests {
     private MountRequests() {}
 
     /**
-     * One mount that is wanted; a volume is not made yet.
+     * A requested mount, whose volume has not been created yet.
      *
-     * @param volumeLabels for a volume that is made for this
+     * @param volumeLabels labels for the volume, if it has to be created
      */
     record Wanted(
             MountPoint point,
@@ -154,7 +154,7 @@ final class MountRequests {
         // Without SELinux there are no labels, and nothing is to be done.
         if (mode.equalsIgnoreCase("z") && Files.exists(Path.of("/sys/fs/selinux/enforce"))) {
             throw EngineException.invalid("invalid mode: " + mode
-                    + ": this engine does not change SELinux labels; label the folder with chcon instead");
+                    + ": this engine does not change SELinux labels; label the directory with chcon instead");
         }
     }
 
@@ -264,7 +264,7 @@ final class MountRequests {
         if (!Set.of("bind", "volume", "tmpfs", ImageMounts.TYPE).contains(type)) {
             throw EngineException.invalid(prefix
                     + (Set.of("npipe", "cluster").contains(type)
-                            ? "this engine has no such mounts"
+                            ? "mount type not supported by this engine"
                             : "mount type unknown"));
         }
         String destination = destination(mount.getTarget(), type);
@@ -352,8 +352,8 @@ final class MountRequests {
             }
             if (!VolumeMounts.PROTECTS_ALL) {
                 throw EngineException.invalid(prefix
-                        + "ReadOnlyForceRecursive needs Linux 5.12 or newer; leave it out, and what is mounted below the"
-                        + " source stays writable");
+                        + "ReadOnlyForceRecursive requires Linux 5.12 or newer; without the option, submounts of the"
+                        + " source stay writable");
             }
         }
         if (!mount.getBindOptions().getCreateMountpoint() && !Files.exists(Path.of(mount.getSource()))) {

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
 
-/** The port through which a container gets its volumes and binds. */
+/** Provides the volumes and bind mounts of containers. */
 public interface MountSource {
     /** A container was there before this engine started: what it uses is in use. */
     void remember(ContainerRecord container);

@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What {@code mount.nfs} and {@code mount.cifs} do before they call the kernel, which knows servers by their addresses
- * only: names are looked up, each time anew.
+ * Prepares NFS and CIFS mounts as {@code mount.nfs} and {@code mount.cifs} do. The kernel accepts only IP addresses, so
+ * server names are resolved on each mount.
  */
 final class NetworkShares {
     private static final Set<String> NFS = Set.of("nfs", "nfs4");
@@ -67,7 +67,7 @@ final class NetworkShares {
         }
     }
 
-    /** What asks a server by way of the kernel. */
+    /** A system call that may block on a file server. */
     interface Call {
         void run() throws IOException;
     }
@@ -88,7 +88,7 @@ final class NetworkShares {
             throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("the server has not answered yet", e);
+            throw new IOException("interrupted while waiting for the file server", e);
         }
     }
 

@@ -10,11 +10,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Keeps containers from the bare mount points of cluster and network file systems.
+ * Prevents containers from using the mount point of a cluster or network file system while it is not mounted.
  *
- * <p>Before such a file system is mounted its mount point is an ordinary folder. A container that got it would find its
- * data gone and write new data to this machine's disk, where the mount hides them later. Which folders are mount points
- * is read from the machine's settings each time ({@link DeclaredMount}).
+ * <p>Until it is mounted, the mount point is an ordinary directory. A container would find its data missing and write
+ * new data to the local disk, where the mount later hides it. Mount points are read from the host's configuration on
+ * each check ({@link DeclaredMount}).
  */
 final class SharedFolders {
     static final SharedFolders OF_HOST = new SharedFolders(Path.of("/etc"));
@@ -53,7 +53,7 @@ final class SharedFolders {
                 }
             });
         } catch (IOException e) {
-            throw EngineException.internal("whether " + source + " is mounted cannot be told: " + e.getMessage(), e);
+            throw EngineException.internal("failed to check whether " + source + " is mounted: " + e.getMessage(), e);
         }
     }
 
@@ -62,7 +62,7 @@ final class SharedFolders {
         if (!Mountings.isMounted(target)) {
             throw new EngineException(
                     EngineException.Kind.UNAVAILABLE,
-                    target + " is not mounted" + declared + ": mount it on this node, or remove it from there");
+                    target + " is not mounted" + declared + ": mount it on this node, or remove the entry");
         }
         try {
             // This sets an automount off, and finds a FUSE mount whose program has died.
@@ -72,8 +72,8 @@ final class SharedFolders {
             if (e.number() != LinuxException.EACCES && e.number() != LinuxException.EPERM) {
                 throw new EngineException(
                         EngineException.Kind.UNAVAILABLE,
-                        target + " does not answer" + declared + ": " + e.getMessage()
-                                + "; check its servers, or mount it anew on this node",
+                        target + " is not responding" + declared + ": " + e.getMessage()
+                                + "; check its servers, or remount it on this node",
                         e);
             }
         }

@@ -32,6 +32,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -41,11 +42,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Mounts volumes, images, folders of the host and memory into containers.
+ * Mounts volumes, images, host directories and tmpfs into containers.
  *
- * <p>A folder within a volume ({@code Subpath}) is found without leaving the volume, whatever links are in it, and
- * mounted to a place of its own, which is what the runtime is told: were it told a path, a link that is put there at
- * the last moment would lead it out.
+ * <p>A volume subpath ({@code Subpath}) is resolved within the volume, whatever symbolic links it contains, and
+ * bind-mounted at a private location that is passed to the runtime. If the runtime got the original path, a link
+ * created at the last moment could escape the volume.
  */
 public final class VolumeMounts implements MountSource {
     /** Whether this machine's kernel can make a mount read-only with all that is mounted below it. */
@@ -149,7 +150,7 @@ public final class VolumeMounts implements MountSource {
                         volumes.unmount(point.getName(), container.getId());
                     }
                 } catch (NoSuchFileException | NotDirectoryException e) {
-                    LOG.debug("the image has no folder {} to fill a volume from", point.getDestination());
+                    LOG.debug("volume: image has no directory {} to copy from", point.getDestination());
                 }
             }
         }
@@ -179,7 +180,10 @@ public final class VolumeMounts implements MountSource {
             Thread.currentThread().interrupt();
             throw new IOException("the engine is stopping", e);
         } catch (ExecutionException e) {
-            throw new IOException("a volume cannot be filled from the image: " + e.getCause(), e);
+            throw new IOException(
+                    "failed to populate volume from image: "
+                            + Objects.requireNonNullElse(e.getCause(), e).getMessage(),
+                    e);
         }
         TreeArchive.Status status = TreeArchive.Status.of(from.path());
         Files.setAttribute(to, "unix:uid", (int) status.uid(), LinkOption.NOFOLLOW_LINKS);
@@ -280,7 +284,7 @@ public final class VolumeMounts implements MountSource {
                         + " but it is not a shared" + (follows ? " or slave" : "") + " mount");
             }
         } catch (IOException e) {
-            throw EngineException.internal("the mounts of this machine cannot be read: " + e.getMessage(), e);
+            throw EngineException.internal("failed to read host mounts: " + e.getMessage(), e);
         }
     }
 
@@ -326,11 +330,11 @@ public final class VolumeMounts implements MountSource {
             }
             return target;
         } catch (NoSuchFileException | NotDirectoryException e) {
-            throw EngineException.invalid("cannot access path " + data.resolve(point.getSubpath()) + ": there is no "
-                    + point.getSubpath() + " in " + point.getType() + " " + point.getName());
+            throw EngineException.invalid("cannot access path " + data.resolve(point.getSubpath()) + ": "
+                    + point.getSubpath() + " not found in " + point.getType() + " " + point.getName());
         } catch (IOException e) {
             throw EngineException.internal(
-                    point.getSubpath() + " of " + point.getType() + " " + point.getName() + " cannot be mounted: "
+                    "failed to mount " + point.getSubpath() + " of " + point.getType() + " " + point.getName() + ": "
                             + e.getMessage(),
                     e);
         }
@@ -365,7 +369,7 @@ public final class VolumeMounts implements MountSource {
             }
             Files.deleteIfExists(subpaths);
         } catch (IOException e) {
-            LOG.warn("A mount of container {} is left: {}", container.getName(), e.getMessage());
+            LOG.warn("container {}: failed to unmount subpath: {}", container.getName(), e.getMessage());
         }
     }
 
@@ -382,7 +386,7 @@ public final class VolumeMounts implements MountSource {
                 try {
                     volumes.remove(point.getName(), true);
                 } catch (EngineException e) {
-                    LOG.warn("Volume {} is left: {}", point.getName(), e.text());
+                    LOG.warn("volume {}: failed to remove: {}", point.getName(), e.text());
                 }
             }
         }

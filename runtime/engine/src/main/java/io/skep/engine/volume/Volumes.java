@@ -40,15 +40,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The volumes of this engine: folders of its own, or what a user has mounted there ({@code type}, {@code device} and
- * {@code o}) while a container runs that uses it.
+ * The local volume driver. A volume is a plain directory, or a file system ({@code type}, {@code device} and {@code o})
+ * that is mounted there while a container uses it.
  *
- * <p>A volume is in use by every container that names it, running or not, and mounted while one of them runs. Both are
- * counted in memory, from the records of the containers; what is mounted is asked of the kernel, so a volume that a
- * killed engine left mounted is found.
+ * <p>A volume is referenced by every container that names it, running or not, and mounted while one of them runs. Both
+ * counts are kept in memory and rebuilt from the container records. The mount state is read from the kernel, so mounts
+ * left by a killed engine are found.
  *
- * <p>Threads: any; {@link #lock} guards all of it. While a file system is mounted only that volume waits, as a server
- * that does not answer can take minutes.
+ * <p>Thread-safe. {@link #lock} guards all state. A mount in progress blocks only its own volume, because an
+ * unresponsive server can take minutes.
  */
 public final class Volumes {
     /** The driver of all volumes here. */
@@ -98,7 +98,7 @@ public final class Volumes {
                     Volume record = Volume.parseFrom(Files.readAllBytes(volume.resolve(RECORD)));
                     byName.put(record.getName(), record);
                 } catch (IOException e) {
-                    LOG.error("The record of volume {} cannot be read, it is left out: {}", volume, e.getMessage());
+                    LOG.error("volume {}: failed to read record, skipping the volume: {}", volume, e.getMessage());
                 }
             }
         }
@@ -149,7 +149,7 @@ public final class Volumes {
         try {
             size = sizeBytes(Path.of(volume.getMountpoint()));
         } catch (IOException e) {
-            LOG.warn("The size of volume {} cannot be told: {}", name, e.getMessage());
+            LOG.warn("volume {}: failed to compute size: {}", name, e.getMessage());
         }
         lock.lock();
         try {
@@ -250,8 +250,8 @@ public final class Volumes {
             }
         }
         if (options.containsKey("size") && !options.containsKey("device")) {
-            throw EngineException.invalid("create " + name
-                    + ": quota size requested but no quota support: give the size to a tmpfs with --opt o=size=…");
+            throw EngineException.invalid(
+                    "create " + name + ": quota size requested but no quota support: for a tmpfs, use --opt o=size=…");
         }
     }
 
@@ -287,9 +287,9 @@ public final class Volumes {
     }
 
     /**
-     * What a prune took away.
+     * The result of a volume prune.
      *
-     * @param names of the volumes
+     * @param names of the removed volumes
      */
     public record Pruned(List<String> names, long bytes) {
         public Pruned {
@@ -311,7 +311,7 @@ public final class Volumes {
                 names.add(volume.getName());
                 bytes += size;
             } catch (EngineException | IOException e) {
-                LOG.warn("Volume {} is not pruned: {}", volume.getName(), e.getMessage());
+                LOG.warn("volume {}: failed to prune: {}", volume.getName(), e.getMessage());
             }
         }
         events.accept(
@@ -378,7 +378,7 @@ public final class Volumes {
             hold(name, containerId, attributes);
             return data;
         } catch (IOException e) {
-            throw EngineException.internal("volume " + name + " cannot be mounted: " + e.getMessage(), e);
+            throw EngineException.internal("failed to mount volume " + name + ": " + e.getMessage(), e);
         } finally {
             own.unlock();
         }
@@ -429,8 +429,8 @@ public final class Volumes {
 
     private static String advice(String type, IOException failure) {
         return failure instanceof LinuxException refusal && refusal.number() == LinuxException.ENODEV
-                ? "; the kernel has no file system \"" + type + "\": install its module, or, if a program mounts it,"
-                        + " put it into /etc/fstab and bind its folder"
+                ? "; the kernel does not support file system type \"" + type + "\": install its module, or, if it"
+                        + " needs a mount helper, add it to /etc/fstab and bind-mount its directory"
                 : "";
     }
 
@@ -478,7 +478,7 @@ public final class Volumes {
                 tell("unmount", name, Map.of("container", containerId));
             }
         } catch (IOException e) {
-            LOG.warn("Volume {} stays mounted: {}", name, e.getMessage());
+            LOG.warn("volume {}: failed to unmount: {}", name, e.getMessage());
         } finally {
             own.unlock();
         }
@@ -489,7 +489,7 @@ public final class Volumes {
         if (volume.getOptionsMap().containsKey("device")) {
             LinuxFiles.unmount(data, LinuxFiles.MNT_DETACH);
             if (Mountings.isMounted(data)) {
-                throw new IOException("something is still mounted at " + data);
+                throw new IOException(data + " is still mounted");
             }
         }
     }

@@ -1,4 +1,4 @@
-/** Volumes, and what is mounted into containers. */
+/** Volumes and container mounts. */
 @NullMarked
 package io.skep.engine.volume;
 

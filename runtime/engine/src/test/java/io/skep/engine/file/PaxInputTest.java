@@ -66,7 +66,7 @@ class PaxInputTest {
         for (String size : new String[] {"-3", "9223372036854775807", "x"}) {
             assertThatThrownBy(() -> read(archive("size", size)))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("names no size: " + size);
+                    .hasMessageContaining("invalid size in extended header: " + size);
         }
     }
 

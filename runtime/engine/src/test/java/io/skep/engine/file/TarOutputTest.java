@@ -19,7 +19,7 @@ import org.apache.commons.compress.archivers.tar.TarConstants;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is written here is read back by another implementation. */
+/** Archives are read back with an independent tar implementation. */
 class TarOutputTest {
     @Test
     void keepsWhatHasNoRoomInAHeader() throws IOException {

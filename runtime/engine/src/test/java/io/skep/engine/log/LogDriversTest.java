@@ -51,7 +51,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Logs that go to others: over real sockets, to a real journal, and to servers that are slow or gone. */
+/** Forwarding log drivers: over real sockets, to a real journal, and to slow or unreachable servers. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
 final class LogDriversTest {
@@ -154,7 +154,7 @@ final class LogDriversTest {
     void wrongOptionsAreRefusedByName() throws Exception {
         for (List<String> each : List.of(
                 List.of("syslog-address=x", "syslog-address should be in form proto://address"),
-                List.of("syslog-address=unix:///no/such", "there is no /no/such on this machine"),
+                List.of("syslog-address=unix:///no/such", "/no/such not found"),
                 List.of("syslog-format=x", "Invalid syslog format \"x\""),
                 List.of("syslog-facility=24", "invalid syslog facility \"24\""),
                 List.of("tag={{.Nope}}", "can't evaluate field Nope"),

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>certs</artifactId>
-  <description>X.509: roots, leaf certificates, join tokens, client bundles, renewal.</description>
+  <description>X.509: CAs, node and API certificates, join tokens, client bundles, renewal.</description>
 
   <properties>
     <skep.test.tier>4</skep.test.tier>

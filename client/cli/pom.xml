@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>cli</artifactId>
-  <description>skep: what the docker CLI does not do.</description>
+  <description>The skep command line tool.</description>
 
   <dependencies>
     <dependency>
@@ -37,8 +37,8 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
-    <!-- All rooms have this for their tests, which would otherwise keep it out of the program. Where the log ends is the
-         daemon's own StandardErrorLog; with tinylog-impl beside it every line would be written twice. -->
+    <!-- Every module has this in test scope, which would exclude it at run time. The logging backend is the daemon's
+         StandardErrorLog; adding tinylog-impl would write every line twice. -->
     <dependency>
       <groupId>org.tinylog</groupId>
       <artifactId>slf4j-tinylog</artifactId>
@@ -52,7 +52,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- What bin/skepd and bin/skep run with, besides this room's own jar. -->
+            <!-- The runtime class path of bin/skepd and bin/skep, apart from this module's jar. -->
             <id>runtime-jars</id>
             <goals><goal>copy-dependencies</goal></goals>
             <phase>package</phase>

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>dashboard</artifactId>
-  <description>The page of a cluster: static files, and the way to the API that they use.</description>
+  <description>The web dashboard: static files and a loopback proxy for the Docker API.</description>
 
   <dependencies>
     <dependency>

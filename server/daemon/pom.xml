@@ -10,10 +10,10 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>daemon</artifactId>
-  <description>skepd: configuration, wiring, start and stop.</description>
+  <description>The skepd daemon: configuration, wiring, startup and shutdown.</description>
 
   <properties>
-    <!-- The commit that is built, given by whoever knows it. -->
+    <!-- The commit being built; set by the caller if known. -->
     <skep.commit/>
   </properties>
 
@@ -68,7 +68,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- All other rooms are done by now or wait for this one. -->
+          <!-- All other modules have finished by now, or depend on this one. -->
           <forkCount>2</forkCount>
           <jvm>${maven.multiModuleProjectDirectory}/bin/lib/own-network/bin/java</jvm>
         </configuration>

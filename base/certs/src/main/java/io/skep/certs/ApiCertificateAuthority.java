@@ -31,18 +31,18 @@ import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 
 /**
- * The authority behind the Docker API's mutual TLS: it certifies the engines' servers and the people who may command
- * them. It is the user's own, kept in a folder, and has nothing to do with the root of a swarm.
+ * The CA for mutual TLS on the Docker API, which issues server and client certificates. It belongs to the user, is
+ * stored in a directory, and is unrelated to the swarm's root CA.
  *
- * <p>Immutable, safe for use by many threads.
+ * <p>Immutable and thread-safe.
  */
 final class ApiCertificateAuthority {
-    /** The kind of new keys. */
+    /** The algorithm of generated keys. */
     enum KeyType {
         ECDSA,
         RSA;
 
-        /** As strong as P-256; longer keys take minutes to make on a small board. */
+        /** As strong as P-256; longer keys take minutes to generate on a small host. */
         private static final int RSA_BITS = 3072;
 
         KeyPair generate() {
@@ -86,10 +86,10 @@ final class ApiCertificateAuthority {
     static ApiCertificateAuthority of(X509Certificate certificate, PrivateKey key, String what)
             throws CredentialException {
         if (!Certificates.isAuthority(certificate)) {
-            throw new CredentialException(what + " is not an authority's certificate");
+            throw new CredentialException(what + " is not a CA certificate");
         }
         if (!PrivateKeys.match(certificate.getPublicKey(), key)) {
-            throw new CredentialException("the authority's key does not belong to " + what);
+            throw new CredentialException("the CA key does not match " + what);
         }
         return new ApiCertificateAuthority(certificate, key);
     }
@@ -119,7 +119,7 @@ final class ApiCertificateAuthority {
                     new JcaX509ExtensionUtils().createSubjectKeyIdentifier(publicKey));
             return RootCertificateAuthority.sign(builder, privateKey);
         } catch (NoSuchAlgorithmException | CertIOException e) {
-            throw new IllegalStateException("cannot make an authority's certificate", e);
+            throw new IllegalStateException("failed to create CA certificate", e);
         }
     }
 
@@ -139,7 +139,7 @@ final class ApiCertificateAuthority {
     }
 
     /**
-     * Certifies somebody who may command the engines.
+     * Issues a client certificate.
      *
      * @param groups that the person belongs to
      */
@@ -164,7 +164,8 @@ final class ApiCertificateAuthority {
             throws CredentialException {
         Instant end = certificate.getNotAfter().toInstant();
         if (!end.isAfter(now)) {
-            throw new CredentialException("the authority expired on " + end + "; renew it first: skep certs renew ca");
+            throw new CredentialException(
+                    "the CA certificate expired on " + end + "; renew it first: skep certs renew ca");
         }
         Instant notAfter = now.plus(validity).isAfter(end) ? end : now.plus(validity);
         int usage = publicKey instanceof RSAKey
@@ -194,7 +195,7 @@ final class ApiCertificateAuthority {
             }
             return RootCertificateAuthority.sign(builder, key);
         } catch (NoSuchAlgorithmException | CertIOException e) {
-            throw new IllegalStateException("cannot make a certificate", e);
+            throw new IllegalStateException("failed to create certificate", e);
         }
     }
 

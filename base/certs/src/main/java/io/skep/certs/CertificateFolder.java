@@ -24,20 +24,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The folder in which {@code skep certs} keeps the API's authority and everything it has certified.
+ * The directory in which {@code skep certs} stores the API's CA and every certificate it has issued.
  *
  * <pre>
- * ca.pem                    the authority's certificate, for everybody
- * ca-key.pem                its key: whoever has it commands every engine
- * machines/NAME/            ca.pem, server-cert.pem, server-key.pem, daemon.json: what one machine needs
- * machines/NAME/client/     a client bundle for that machine, if it was made as part of a fleet
+ * ca.pem                    the CA certificate (public)
+ * ca-key.pem                the CA key, which grants full control of every daemon
+ * machines/NAME/            ca.pem, server-cert.pem, server-key.pem, daemon.json: the files for one host
+ * machines/NAME/client/     a client bundle for that host, if it was created as part of a fleet
  * clients/NAME/             a client bundle: ca.pem, cert.pem, key.pem, env.sh, env.ps1, *.dockercontext
  * </pre>
  *
- * <p>A machine's or client's folder appears whole or not at all, and nothing that exists is replaced unless the caller
- * says so. New keys of one that exists are written right before their certificate; an engine that reads the two in
- * between keeps what it has ({@link TlsMaterial#load} compares them), and after a crash in between renewing with new
- * keys once more mends it. Keys are 0600. One process at a time; not safe for use by many threads.
+ * <p>A host or client directory is created atomically, and existing ones are replaced only on request. On renewal a new
+ * key is written just before its certificate. A daemon that reads the pair in between keeps its current one
+ * ({@link TlsMaterial#load} detects the mismatch); after a crash in between, renewing again with new keys repairs it.
+ * Keys have mode 0600. For one process at a time; not thread-safe.
  */
 public final class CertificateFolder {
     /** The name by which the authority itself is renewed. */
@@ -55,7 +55,7 @@ public final class CertificateFolder {
     private static final String SERVER_KEY = "server-key.pem";
     private static final List<String> LOCAL_ADDRESSES = List.of("localhost", "127.0.0.1", "::1");
 
-    /** Gives the passphrase of the authority's key when it is needed. */
+    /** Supplies the passphrase of the CA key on demand. */
     @FunctionalInterface
     public interface PassphraseSource {
         /**
@@ -66,7 +66,7 @@ public final class CertificateFolder {
         char[] passphrase(Path keyFile) throws CredentialException;
     }
 
-    /** What a certificate is for. */
+    /** The purpose of a certificate. */
     public enum Kind {
         AUTHORITY,
         SERVER,
@@ -74,9 +74,9 @@ public final class CertificateFolder {
     }
 
     /**
-     * One certificate of the folder.
+     * A certificate in the directory.
      *
-     * @param addresses what the certificate may be called by; empty unless it is a server's
+     * @param addresses its subject alternative names; empty except for server certificates
      */
     public record Entry(Kind kind, String name, List<String> addresses, X509Certificate certificate, Path file) {
         public Instant notAfter() {
@@ -105,13 +105,13 @@ public final class CertificateFolder {
             throws CredentialException, IOException {
         for (String file : List.of(AUTHORITY_FILE, AUTHORITY_KEY_FILE)) {
             if (Files.exists(folder.resolve(file))) {
-                throw new CredentialException(folder.resolve(file) + " exists already; to begin anew move " + folder
-                        + " away, or choose another folder with --dir");
+                throw new CredentialException(folder.resolve(file) + " already exists; to start over, move " + folder
+                        + " away, or choose another directory with --dir");
             }
         }
         PrivateFiles.createFolder(folder);
         CertificateFolder created = new CertificateFolder(folder, keyFile -> {
-            throw new CredentialException("the passphrase of " + keyFile + " is needed");
+            throw new CredentialException("a passphrase is required for " + keyFile);
         });
         ApiCertificateAuthority made = ApiCertificateAuthority.create(keyType(rsa), validity, now);
         String key = passphrase == null
@@ -126,8 +126,8 @@ public final class CertificateFolder {
     /** Opens a folder that {@link #create} made, or one with an authority made elsewhere under Docker's file names. */
     public static CertificateFolder open(Path folder, PassphraseSource passphrases) throws CredentialException {
         if (!Files.isRegularFile(folder.resolve(AUTHORITY_FILE))) {
-            throw new CredentialException("there is no authority in " + folder
-                    + "; make one with: skep certs init, or name its folder with --dir");
+            throw new CredentialException("no CA found in " + folder
+                    + "; create one with \"skep certs init\", or specify its directory with --dir");
         }
         return new CertificateFolder(folder, passphrases);
     }
@@ -179,7 +179,7 @@ public final class CertificateFolder {
     }
 
     /**
-     * Certifies somebody who may command the engines.
+     * Issues a client certificate and writes its bundle.
      *
      * @param groups that the person belongs to
      * @param hosts machines of this folder by name, or addresses; empty for all machines of this folder
@@ -216,8 +216,9 @@ public final class CertificateFolder {
                 wanted.add(machine);
             } else if (!isComplete(target, machine)) {
                 if (!options.replace()) {
-                    throw new CredentialException(target + " exists with other addresses or without a client;"
-                            + " let it be replaced with --replace");
+                    throw new CredentialException(
+                            target + " already exists with different addresses or without a client;"
+                                    + " use --replace to overwrite it");
                 }
                 wanted.add(machine);
             }
@@ -253,8 +254,8 @@ public final class CertificateFolder {
     private List<ClientBundle.Target> targets(List<String> hosts, int port) throws CredentialException, IOException {
         List<String> wanted = hosts.isEmpty() ? namesIn(MACHINES) : hosts;
         if (wanted.isEmpty()) {
-            throw new CredentialException("which engine is it for? " + folder
-                    + " knows no machine yet; give --host ADDRESS, or make a server's certificate first");
+            throw new CredentialException(
+                    "no hosts found in " + folder + "; specify --host ADDRESS, or create a server certificate first");
         }
         List<ClientBundle.Target> targets = new ArrayList<>();
         for (String host : wanted) {
@@ -335,15 +336,16 @@ public final class CertificateFolder {
             }
         }
         if (!unknown.isEmpty()) {
-            throw new CredentialException("no certificate in " + folder + " is called "
-                    + String.join(" or ", unknown.stream().sorted().toList()) + "; see: skep certs show");
+            throw new CredentialException("no certificate named "
+                    + String.join(" or ", unknown.stream().sorted().toList()) + " in " + folder
+                    + "; see: skep certs show");
         }
         List<Entry> renewed = new ArrayList<>();
         for (Entry entry : due) {
             if (entry.kind() == Kind.AUTHORITY) {
                 if (newKeys) {
-                    throw new CredentialException("an authority with a new key is another authority;"
-                            + " make it in a new folder with: skep certs init --dir FOLDER");
+                    throw new CredentialException("the CA key cannot be replaced; create a new CA in another directory:"
+                            + " skep certs init --dir DIR");
                 }
                 renewed.add(renewAuthority(entry, validity == null ? AUTHORITY_VALIDITY : validity, now));
             } else {
@@ -484,8 +486,8 @@ public final class CertificateFolder {
 
     private static void requireAbsent(Path target, String name, CertificateOptions options) throws CredentialException {
         if (Files.exists(target) && !options.replace()) {
-            throw new CredentialException(target + " exists already; renew it with: skep certs renew " + name
-                    + ", or let it be replaced with --replace");
+            throw new CredentialException(target + " already exists; renew it with \"skep certs renew " + name
+                    + "\", or use --replace to overwrite it");
         }
     }
 
@@ -543,7 +545,7 @@ public final class CertificateFolder {
                 }
             }
         } catch (CertificateParsingException e) {
-            throw new CredentialException("the certificate " + Certificates.name(certificate) + " is damaged", e);
+            throw new CredentialException("certificate " + Certificates.name(certificate) + " is malformed", e);
         }
         return addresses;
     }

@@ -3,13 +3,13 @@ package io.skep.certs;
 import java.time.Duration;
 
 /**
- * How certificates for the API are made.
+ * Options for issuing API certificates.
  *
- * @param rsa RSA of 3072 bits instead of ECDSA P-256, for clients and tools that know nothing newer
- * @param validity from now on; never beyond the authority's own end
- * @param port of the engines' API, for the settings that go with the certificates
- * @param installedFolder where a machine will keep its certificates, for the daemon.json beside them
- * @param replace whether a certificate that exists may be replaced
+ * @param rsa use RSA 3072 instead of ECDSA P-256, for old clients and tools
+ * @param validity counted from now; capped at the CA's expiry
+ * @param port the API port, for the generated configuration files
+ * @param installedFolder the certificate directory on the target host, for the generated daemon.json
+ * @param replace whether an existing certificate may be overwritten
  */
 public record CertificateOptions(boolean rsa, Duration validity, int port, String installedFolder, boolean replace) {
     /** How long a certificate is valid unless the caller says otherwise. */

@@ -19,8 +19,8 @@ import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequest;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
 /**
- * A new key of a node and the request to certify it. The request's subject is empty: who the node is gets decided by
- * the one who signs.
+ * A new node key and its certificate signing request (CSR). The subject is empty, because the CA assigns the node's
+ * identity.
  */
 public final class CertificateRequest {
     private final KeyPair keyPair;
@@ -42,7 +42,7 @@ public final class CertificateRequest {
             return new CertificateRequest(
                     keyPair, ByteString.copyFromUtf8(new Pem(Pem.CERTIFICATE_REQUEST, der).encode()));
         } catch (OperatorCreationException | IOException e) {
-            throw new IllegalStateException("cannot make a certificate request", e);
+            throw new IllegalStateException("failed to create certificate request", e);
         }
     }
 
@@ -54,17 +54,18 @@ public final class CertificateRequest {
         List<Pem> blocks = Pem.parse(pem, "the certificate request");
         Pem block = blocks.getFirst();
         if (!block.type().equals(Pem.CERTIFICATE_REQUEST) && !block.type().equals("NEW CERTIFICATE REQUEST")) {
-            throw new CredentialException("the certificate request is a \"" + block.type() + "\"");
+            throw new CredentialException("invalid certificate request: unexpected PEM block \"" + block.type() + "\"");
         }
         try {
             PKCS10CertificationRequest request =
                     new PKCS10CertificationRequest(block.content().toByteArray());
             PublicKey key = new JcaPKCS10CertificationRequest(request).getPublicKey();
             if (!request.isSignatureValid(verifier(request).build(key))) {
-                throw new CredentialException("the certificate request is not signed with its own key");
+                throw new CredentialException(
+                        "invalid certificate request: the signature does not match its public key");
             }
             if (!Certificates.isStrong(key)) {
-                throw new CredentialException("the certificate request has a weak key;"
+                throw new CredentialException("invalid certificate request: weak key;"
                         + " use ECDSA on P-256, P-384 or P-521, or RSA of at least 2048 bits");
             }
             return key;
@@ -73,7 +74,7 @@ public final class CertificateRequest {
                 | OperatorCreationException
                 | PKCSException
                 | RuntimeException e) {
-            throw new CredentialException("the certificate request is damaged", e);
+            throw new CredentialException("invalid certificate request: malformed data", e);
         }
     }
 

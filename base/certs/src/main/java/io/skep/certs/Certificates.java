@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/** What all certificates here have in common: PEM, serial numbers, and the keys that are good enough. */
+/** Helpers for X.509 certificates: PEM encoding, serial numbers and key strength. */
 final class Certificates {
     private static final Set<Integer> CURVE_BITS = Set.of(256, 384, 521);
 
@@ -34,7 +34,7 @@ final class Certificates {
             }
         }
         if (certificates.isEmpty()) {
-            throw new CredentialException(what + " holds no certificate");
+            throw new CredentialException(what + " contains no certificate");
         }
         return List.copyOf(certificates);
     }
@@ -44,7 +44,7 @@ final class Certificates {
             return (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
         } catch (CertificateException e) {
-            throw new CredentialException(what + " holds a damaged certificate", e);
+            throw new CredentialException(what + " contains a malformed certificate", e);
         }
     }
 
@@ -60,7 +60,7 @@ final class Certificates {
             try {
                 text.append(new Pem(Pem.CERTIFICATE, certificate.getEncoded()).encode());
             } catch (CertificateEncodingException e) {
-                throw new IllegalStateException("a parsed certificate has no encoding", e);
+                throw new IllegalStateException("failed to encode certificate", e);
             }
         }
         return ByteString.copyFromUtf8(text.toString());

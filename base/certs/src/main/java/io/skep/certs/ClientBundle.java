@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The folder that lets one person command engines with the stock docker CLI: certificates under Docker's names, scripts
- * that point a shell at the first engine, and a docker context for each engine.
+ * A client's directory for the docker CLI: certificates under Docker's file names, scripts that point a shell at the
+ * first daemon, and one docker context per daemon.
  */
 final class ClientBundle {
     static final String AUTHORITY = "ca.pem";
@@ -20,7 +20,7 @@ final class ClientBundle {
 
     private static final String CONTEXT_SUFFIX = ".dockercontext";
 
-    /** An engine to command, and what its context is called. */
+    /** A daemon endpoint and the name of its context. */
     record Target(String name, HostAddress address, int port) {
         String host() {
             return "tcp://" + address.inUrl() + ":" + port;
@@ -46,7 +46,7 @@ final class ClientBundle {
         for (Target target : targets) {
             PrivateFiles.write(
                     folder.resolve(target.name + CONTEXT_SUFFIX),
-                    DockerContext.encode(target.name, "made by skep certs", target.host(), ca, cert, key),
+                    DockerContext.encode(target.name, "created by skep certs", target.host(), ca, cert, key),
                     PrivateFiles.Readers.OWNER);
         }
     }
@@ -74,9 +74,9 @@ final class ClientBundle {
 
     private static String shell(Target target) {
         return """
-                # Points the docker command of this shell at %1$s.
+                # Points the docker CLI in this shell at %1$s.
                 # bash, zsh: source env.sh
-                # other shells: change into this folder first, then: . ./env.sh
+                # other shells: change to this directory first, then: . ./env.sh
                 DOCKER_CERT_PATH=$(CDPATH= cd -- "$(dirname -- "${BASH_SOURCE:-$0}")" && pwd)
                 [ -f "$DOCKER_CERT_PATH/cert.pem" ] || DOCKER_CERT_PATH=$(pwd)
                 DOCKER_HOST=%2$s
@@ -87,7 +87,7 @@ final class ClientBundle {
 
     private static String powershell(Target target) {
         return """
-                # Points the docker command of this PowerShell at %1$s.
+                # Points the docker CLI in this PowerShell session at %1$s.
                 # Run it with: . .\\env.ps1
                 $Env:DOCKER_CERT_PATH = $PSScriptRoot
                 $Env:DOCKER_HOST = "%2$s"

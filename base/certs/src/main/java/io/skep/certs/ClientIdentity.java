@@ -14,11 +14,11 @@ import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 
 /**
- * Whom a client's certificate stands for.
+ * The identity in a client certificate.
  *
- * @param name its common name; empty when it has none, or several, which name nobody
- * @param groups its organisations
- * @param fingerprint SHA-256 of the certificate, in hexadecimal digits
+ * @param name the common name; empty if the subject has none or several
+ * @param groups the organizations of the subject
+ * @param fingerprint SHA-256 of the certificate, in hex
  */
 public record ClientIdentity(String name, List<String> groups, String fingerprint) {
     public ClientIdentity {
@@ -52,7 +52,7 @@ public record ClientIdentity(String name, List<String> groups, String fingerprin
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded()));
         } catch (NoSuchAlgorithmException | CertificateEncodingException e) {
-            throw new IllegalStateException("a verified certificate has no fingerprint", e);
+            throw new IllegalStateException("failed to compute certificate fingerprint", e);
         }
     }
 }

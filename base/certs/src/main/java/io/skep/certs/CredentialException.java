@@ -1,8 +1,8 @@
 package io.skep.certs;
 
 /**
- * A certificate, key, token or file of them that cannot be used. The message names the thing and the reason, and where
- * there is one the way out; it never contains secret material.
+ * Signals an unusable certificate, key, token or credential file. The message names the object, the reason and, if
+ * possible, the fix. It never contains secrets.
  */
 public final class CredentialException extends Exception {
     public CredentialException(String message) {

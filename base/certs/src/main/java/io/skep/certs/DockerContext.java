@@ -7,8 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A file that {@code docker context import} takes: a tar archive with {@code meta.json} and the client's certificate,
- * key and authority.
+ * Encodes the archive that {@code docker context import} reads: a tar file with {@code meta.json} and the client's
+ * certificate, key and CA certificate.
  */
 final class DockerContext {
     private static final String META = "meta.json";
@@ -99,11 +99,13 @@ final class DockerContext {
                 files.put(name, archive.substring(start, Math.addExact(start, size)));
                 at = Math.addExact(start, (size + BLOCK - 1) / BLOCK * BLOCK);
             } catch (IllegalArgumentException | ArithmeticException | IndexOutOfBoundsException e) {
-                throw new CredentialException(what + " is no docker context; remove it and make the client anew", e);
+                throw new CredentialException(
+                        what + " is not a valid docker context; remove it and create the client again", e);
             }
         }
         if (!files.containsKey(META)) {
-            throw new CredentialException(what + " is no docker context; remove it and make the client anew");
+            throw new CredentialException(
+                    what + " is not a valid docker context; remove it and create the client again");
         }
         return files;
     }

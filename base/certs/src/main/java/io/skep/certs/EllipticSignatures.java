@@ -31,19 +31,18 @@ import org.bouncycastle.crypto.util.PublicKeyFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes and checks ECDSA signatures on P-256 with Bouncy Castle's arithmetic, as the security provider {@value #NAME}.
+ * The security provider {@value #NAME}, which creates and verifies ECDSA P-256 signatures with Bouncy Castle.
  *
- * <p>The JDK's own is made for its optimizing compiler. With the simple one that Skep runs with on small boards it
- * takes four times as long, and a manager makes one signature and checks two for each node that joins; not compiled at
- * all, as when a daemon starts and checks its own certificates, it takes even longer. Checking handles no secret, so it
- * does not matter that its time depends on its input. For signing, Bouncy Castle multiplies the base point in a number
- * of steps, and with accesses to memory, that do not depend on the secret number, and inverts that number in constant
- * time.
+ * <p>The JDK's implementation relies on the optimizing compiler (C2). With C1, which Skep uses on small hosts, it is
+ * four times slower, and a manager creates one signature and verifies two for each joining node. In the interpreter, as
+ * when a starting daemon verifies its own certificates, it is slower still. Verification handles no secrets, so it need
+ * not run in constant time. For signing, Bouncy Castle multiplies the base point with a step count and memory access
+ * pattern that are independent of the secret scalar, and inverts the scalar in constant time.
  *
- * <p>What it works out for a public key is kept for the {@value #KEYS_MAX} keys that were used last: the root's, with
- * which all nodes are checked, is among them.
+ * <p>Precomputed values are cached for the {@value #KEYS_MAX} most recently used public keys, which include the root
+ * CA's key that verifies every node.
  *
- * <p>The provider stands behind all others and serves only who names it.
+ * <p>The provider has the lowest priority and is used only when requested by name.
  */
 final class EllipticSignatures extends Provider {
     static final String NAME = "SkepEllipticSignatures";
@@ -125,9 +124,9 @@ final class EllipticSignatures extends Provider {
                 return elliptic;
             }
         } catch (IOException | RuntimeException e) {
-            throw new InvalidKeyException("the public key is damaged", e);
+            throw new InvalidKeyException("malformed public key", e);
         }
-        throw new InvalidKeyException("not the key of an elliptic curve");
+        throw new InvalidKeyException("not an elliptic curve key");
     }
 
     private static final class Operation extends SignatureSpi {
@@ -139,7 +138,7 @@ final class EllipticSignatures extends Provider {
             try {
                 digest = MessageDigest.getInstance("SHA-256");
             } catch (NoSuchAlgorithmException e) {
-                throw new IllegalStateException("this JDK has no SHA-256", e);
+                throw new IllegalStateException("SHA-256 is not available in this JDK", e);
             }
         }
 
@@ -163,7 +162,7 @@ final class EllipticSignatures extends Provider {
         @Override
         protected boolean engineVerify(byte[] signature) throws SignatureException {
             if (key == null) {
-                throw new SignatureException("no key to check with");
+                throw new SignatureException("signature not initialized for verification");
             }
             byte[] hash = digest.digest();
             try {
@@ -173,7 +172,7 @@ final class EllipticSignatures extends Provider {
                 check.init(false, key);
                 return check.verifySignature(hash, numbers[0], numbers[1]);
             } catch (IOException | RuntimeException e) {
-                throw new SignatureException("the signature is damaged", e);
+                throw new SignatureException("malformed signature", e);
             }
         }
 
@@ -187,15 +186,15 @@ final class EllipticSignatures extends Provider {
                     return;
                 }
             } catch (IOException | RuntimeException e) {
-                throw new InvalidKeyException("the private key is damaged", e);
+                throw new InvalidKeyException("malformed private key", e);
             }
-            throw new InvalidKeyException("not the key of an elliptic curve");
+            throw new InvalidKeyException("not an elliptic curve key");
         }
 
         @Override
         protected byte[] engineSign() throws SignatureException {
             if (secret == null) {
-                throw new SignatureException("no key to sign with");
+                throw new SignatureException("signature not initialized for signing");
             }
             ECDSASigner signer = new ECDSASigner();
             signer.init(true, new ParametersWithRandom(secret, RANDOM));
@@ -204,7 +203,7 @@ final class EllipticSignatures extends Provider {
                 return StandardDSAEncoding.INSTANCE.encode(
                         secret.getParameters().getN(), numbers[0], numbers[1]);
             } catch (IOException e) {
-                throw new SignatureException("the signature cannot be encoded", e);
+                throw new SignatureException("failed to encode signature", e);
             }
         }
 

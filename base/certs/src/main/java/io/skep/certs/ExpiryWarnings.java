@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Warnings that certificates are about to expire, from 30, 7 and 1 days before.
+ * Produces certificate expiry warnings 30, 7 and 1 days before expiry.
  *
- * <p>{@link #current} is the state, for {@code docker info}; {@link #due} gives each warning once per certificate and
- * limit, for the log, however often it is called. Safe for use by many threads.
+ * <p>{@link #current} returns all active warnings, for {@code docker info}. {@link #due} returns each warning once per
+ * certificate and threshold, for the log. Thread-safe.
  */
 public final class ExpiryWarnings {
     private static final List<Integer> LIMITS_DAYS = List.of(1, 7, 30);
     private static final int EXPIRED = 0;
-    private static final String ADVICE = "; if skep made it, renew it with: skep certs renew";
+    private static final String ADVICE = "; if skep certs issued it, renew it with: skep certs renew";
 
     /** For each name, which certificate was warned about and at which limit. */
     private final Map<String, Warned> warned = new HashMap<>();

@@ -6,9 +6,9 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * A DNS name or IP address under which a machine is reached, as it stands in a server certificate.
+ * A host's DNS name or IP address, as used in the subject alternative names of a server certificate.
  *
- * @param text in small letters; an IPv6 address without brackets
+ * @param text in lower case; IPv6 addresses without brackets
  * @param isIp whether it is an IP address
  */
 public record HostAddress(String text, boolean isIp) {
@@ -21,7 +21,7 @@ public record HostAddress(String text, boolean isIp) {
     public static HostAddress parse(String written) throws CredentialException {
         String text = written.toLowerCase(Locale.ROOT);
         if (text.contains("://")) {
-            throw refused(written, "write it without the protocol");
+            throw refused(written, "omit the scheme");
         }
         if (text.startsWith("[") && text.endsWith("]")) {
             text = text.substring(1, text.length() - 1);
@@ -30,7 +30,7 @@ public record HostAddress(String text, boolean isIp) {
             return ipv6(written, text);
         }
         if (text.contains(":")) {
-            throw refused(written, "write it without the port");
+            throw refused(written, "omit the port");
         }
         var ipv4 = IPV4.matcher(text);
         if (ipv4.matches()) {
@@ -38,7 +38,7 @@ public record HostAddress(String text, boolean isIp) {
             for (int group = 1; group <= 4; group++) {
                 int part = Integer.parseInt(ipv4.group(group));
                 if (part > 255) {
-                    throw refused(written, "the parts of an IPv4 address go up to 255");
+                    throw refused(written, "IPv4 octets must be between 0 and 255");
                 }
                 plain.append(group == 1 ? "" : ".").append(part);
             }
@@ -47,19 +47,19 @@ public record HostAddress(String text, boolean isIp) {
         if (text.length() > 253
                 || !NAME.matcher(text).matches()
                 || NUMERIC_END.matcher(text).matches()) {
-            throw refused(written, "write a DNS name or an IP address");
+            throw refused(written, "expected a DNS name or an IP address");
         }
         return new HostAddress(text, false);
     }
 
     private static HostAddress ipv6(String written, String text) throws CredentialException {
         if (text.contains("%")) {
-            throw refused(written, "an address with an interface is of no use to other machines");
+            throw refused(written, "omit the IPv6 zone, which is valid only on one host");
         }
         try {
             return new HostAddress(shorten(Inet6Address.ofLiteral(text).getHostAddress()), true);
         } catch (IllegalArgumentException e) {
-            throw refused(written, "it is no IPv6 address");
+            throw refused(written, "malformed IPv6 address");
         }
     }
 
@@ -87,7 +87,7 @@ public record HostAddress(String text, boolean isIp) {
     }
 
     private static CredentialException refused(String written, String advice) {
-        return new CredentialException("\"" + written + "\" cannot stand in a certificate: " + advice);
+        return new CredentialException("invalid address \"" + written + "\": " + advice);
     }
 
     /** Whether it stands for many names, so that nobody can call it. */

@@ -17,18 +17,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The list of a fleet's machines: one per line, its name and then its addresses, with spaces, commas or semicolons
- * between; cells may be quoted, as in CSV. What follows a {@code #} is a comment; empty lines are passed over, and so
- * is a first line of titles.
+ * Parses the host list of a fleet: one host per line, its name followed by its addresses, separated by spaces, commas
+ * or semicolons. Cells may be quoted as in CSV. {@code #} starts a comment. Empty lines and a header line are ignored.
  *
- * <p>Lines in the order of {@code /etc/hosts}, an IP address and then names, are read as such: the first name is the
- * machine's, and several lines may give it an address each. What such a file says of its own machine is passed over.
+ * <p>Lines in {@code /etc/hosts} format (an IP address followed by names) are also accepted: the first name is the
+ * host's, and several lines may each add an address. Loopback and similar local entries are ignored.
  */
 public final class HostsFile {
     /**
-     * One machine of the fleet.
+     * A host of the fleet.
      *
-     * @param addresses at least one that is no wildcard; clients use the first such
+     * @param addresses at least one is not a wildcard; clients connect to the first of those
      */
     public record Machine(String name, List<HostAddress> addresses) {
         public Machine {
@@ -74,16 +73,16 @@ public final class HostsFile {
     public static List<Machine> read(Path file) throws CredentialException {
         try {
             if (Files.size(file) > MAXIMUM_SIZE) {
-                throw new CredentialException(file + " is too long to be a list of machines");
+                throw new CredentialException(file + " is too large for a host list");
             }
             return parse(WrittenText.decode(Files.readAllBytes(file)), file.toString());
         } catch (NoSuchFileException e) {
             throw new CredentialException(
-                    file + " does not exist; write it with one line per machine: NAME ADDRESS…", e);
+                    file + " does not exist; create it with one line per host:" + " NAME ADDRESS…", e);
         } catch (CharacterCodingException e) {
             throw new CredentialException(file + " is not UTF-8 text", e);
         } catch (IOException e) {
-            throw new CredentialException(file + " cannot be read: " + e.getMessage(), e);
+            throw new CredentialException("failed to read " + file + ": " + e.getMessage(), e);
         }
     }
 
@@ -108,7 +107,7 @@ public final class HostsFile {
             }
         }
         if (file.machines.isEmpty()) {
-            throw new CredentialException(what + " names no machine; write one line per machine: NAME ADDRESS…");
+            throw new CredentialException(what + " lists no hosts; expected one line per host: NAME ADDRESS…");
         }
         return List.copyOf(file.machines.values());
     }
@@ -144,8 +143,8 @@ public final class HostsFile {
         if (rows.size() > 1 && !looksLikeMachine(rows.getFirst()) && looksLikeMachine(rows.getLast())) {
             Row first = rows.getFirst();
             throw new CredentialException(what + ", line " + first.number() + ": \"" + String.join(" ", first.words())
-                    + "\" looks like a title, not a machine; if it is one, start the line with # (all columns after"
-                    + " the name are read as addresses); if not, add the machine's IP address or full DNS name");
+                    + "\" looks like a header, not a host; if it is a header, start the line with # (all columns after"
+                    + " the name are read as addresses); otherwise add the host's IP address or full DNS name");
         }
     }
 
@@ -161,7 +160,7 @@ public final class HostsFile {
         if (IP_ADDRESS.matcher(words.getFirst()).matches()) {
             HostAddress address = HostAddress.parse(words.getFirst());
             if (words.size() == 1) {
-                throw new CredentialException(address.text() + " has no name; write: NAME ADDRESS [ADDRESS…]");
+                throw new CredentialException(address.text() + " has no name; expected NAME ADDRESS [ADDRESS…]");
             }
             if (!isOfItsOwnMachine(address, words.get(1))) {
                 List<HostAddress> addresses = new ArrayList<>(List.of(address));
@@ -192,24 +191,24 @@ public final class HostsFile {
     private void add(String name, List<HostAddress> addresses, boolean more, int number) throws CredentialException {
         requireName(name);
         if (addresses.isEmpty()) {
-            throw new CredentialException(name + " has no address; write: NAME ADDRESS [ADDRESS…]");
+            throw new CredentialException(name + " has no address; expected NAME ADDRESS [ADDRESS…]");
         }
         String called = addresses.stream()
                 .filter(address -> !address.isWildcard())
                 .findFirst()
-                .orElseThrow(() -> new CredentialException("nobody can call " + name + " by "
-                        + addresses.getFirst().text() + ", which stands for many names; add an address of its own"))
+                .orElseThrow(() -> new CredentialException(name + " has only the wildcard address "
+                        + addresses.getFirst().text() + "; add an address that clients can connect to"))
                 .text();
         String key = name.toLowerCase(Locale.ROOT);
         Machine before = machines.get(key);
         if (before != null && !more) {
             throw new CredentialException(
-                    name + " stands already in line " + lines.get(key) + "; put all its addresses on one line");
+                    name + " is already listed in line " + lines.get(key) + "; put all its addresses on one line");
         }
         Integer other = lines.putIfAbsent(" " + called, number);
         if (other != null && before == null) {
-            throw new CredentialException(called + " stands already in line " + other
-                    + "; give each machine an address of its own, and put all names of one machine on one line");
+            throw new CredentialException(called + " is already listed in line " + other
+                    + "; give each host a unique address, and put all names of a host on one line");
         }
         lines.putIfAbsent(key, number);
         Stream<HostAddress> all =
@@ -225,11 +224,11 @@ public final class HostsFile {
      */
     static void requireName(String name) throws CredentialException {
         if (name.equalsIgnoreCase(CertificateFolder.AUTHORITY_NAME)) {
-            throw new CredentialException("\"" + name + "\" names the authority itself; choose another name");
+            throw new CredentialException("invalid name \"" + name + "\": reserved for the CA; choose another name");
         }
         if (!NAME.matcher(name).matches()) {
-            throw new CredentialException("\"" + name + "\" is no name for a machine or client:"
-                    + " use letters, digits, dots and hyphens, at most 63 of them");
+            throw new CredentialException(
+                    "invalid name \"" + name + "\": expected at most 63 letters, digits, dots and hyphens");
         }
     }
 }

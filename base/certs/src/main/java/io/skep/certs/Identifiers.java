@@ -3,7 +3,7 @@ package io.skep.certs;
 import java.math.BigInteger;
 import java.util.random.RandomGenerator;
 
-/** The ids of objects, sessions and subscriptions: 25 characters of 0-9a-z. */
+/** Generates the IDs of objects, sessions and subscriptions: 25 characters of 0-9a-z. */
 public final class Identifiers {
     private static final int RANDOM_BYTES = 17;
     private static final int LENGTH = 25;

@@ -6,13 +6,13 @@ import java.security.MessageDigest;
 import java.util.random.RandomGenerator;
 
 /**
- * What a machine shows to join a swarm: the digest of the root certificate it is to trust, and a secret that says in
- * which role it may come.
+ * A swarm join token: the digest of the root CA certificate to trust, and a secret that determines the joining node's
+ * role.
  *
- * @param digest SHA-256 of the root's PEM bytes, as a number in base 36 of 50 characters
- * @param secret 16 random bytes, as a number in base 36 of 25 characters
- * @param version 1, or 2 for the form that says whether FIPS is demanded
- * @param fips whether the swarm demands FIPS of its nodes; only with version 2
+ * @param digest SHA-256 of the root's PEM bytes, as 50 base-36 digits
+ * @param secret 16 random bytes, as 25 base-36 digits
+ * @param version 1, or 2 for the format with a FIPS field
+ * @param fips whether the swarm requires FIPS mode; only in version 2
  */
 public record JoinToken(String digest, String secret, int version, boolean fips) {
     private static final String PREFIX = "SWMTKN";
@@ -32,11 +32,11 @@ public record JoinToken(String digest, String secret, int version, boolean fips)
     /** Reads the text form; the message of the failure says what is wrong with it but never repeats it. */
     public static JoinToken parse(String text) throws CredentialException {
         if (text.length() > TEXT_LENGTH_MAX) {
-            throw new CredentialException("not a join token: it has more than " + TEXT_LENGTH_MAX + " characters");
+            throw new CredentialException("invalid join token: longer than " + TEXT_LENGTH_MAX + " characters");
         }
         String[] parts = text.split("-", -1);
         if (parts.length < 2 || !parts[0].equals(PREFIX)) {
-            throw new CredentialException("not a join token: it starts with SWMTKN-");
+            throw new CredentialException("invalid join token: expected the prefix SWMTKN-");
         }
         return switch (parts[1]) {
             case "1" -> {
@@ -48,29 +48,29 @@ public record JoinToken(String digest, String secret, int version, boolean fips)
                 boolean fips = switch (parts[2]) {
                     case "0" -> false;
                     case "1" -> true;
-                    default -> throw new CredentialException("not a join token: its third part is 0 or 1");
+                    default -> throw new CredentialException("invalid join token: the third part must be 0 or 1");
                 };
                 yield checked(parts[3], parts[4], 2, fips);
             }
-            default -> throw new CredentialException("this join token is of a version that is not known here");
+            default -> throw new CredentialException("invalid join token: unsupported version");
         };
     }
 
     private static void requireParts(String[] parts, int count) throws CredentialException {
         if (parts.length != count) {
-            throw new CredentialException("not a join token: it has " + parts.length + " parts where " + count
-                    + " belong; copy the whole line that `docker swarm join-token` prints");
+            throw new CredentialException("invalid join token: expected " + count + " parts, found " + parts.length
+                    + "; copy the whole line that `docker swarm join-token` prints");
         }
     }
 
     private static JoinToken checked(String digest, String secret, int version, boolean fips)
             throws CredentialException {
         if (digest.length() != DIGEST_LENGTH || secret.length() != SECRET_LENGTH) {
-            throw new CredentialException("not a join token: it is cut or too long;"
+            throw new CredentialException("invalid join token: truncated or too long;"
                     + " copy the whole line that `docker swarm join-token` prints");
         }
         if (!isNumber(digest, 256) || !isNumber(secret, SECRET_BYTES * 8)) {
-            throw new CredentialException("not a join token: it holds characters that do not belong there");
+            throw new CredentialException("invalid join token: unexpected characters");
         }
         return new JoinToken(digest, secret, version, fips);
     }

@@ -13,12 +13,12 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.HKDFParameterSpec;
 
 /**
- * Authenticated encryption under an unlock key.
+ * Authenticated encryption with an unlock key.
  *
- * <p>For each purpose a key of its own is derived from the unlock key with HKDF-SHA256, whose info is the purpose's
- * name; AES-256-GCM then seals with a random nonce of 12 bytes and a tag of 16. The unlock key is 32 random bytes, so
- * no password hashing is needed. Key files are written a few times a year, far from the 2<sup>32</sup> messages a key
- * may seal with random nonces.
+ * <p>A separate key is derived for each purpose with HKDF-SHA256, using the purpose as info. Data is encrypted with
+ * AES-256-GCM, a random 12-byte nonce and a 16-byte tag. The unlock key is 32 random bytes, so no password hashing is
+ * needed. Key files are written a few times a year, far below the limit of 2<sup>32</sup> messages per key with random
+ * nonces.
  */
 final class KeyEncryption {
     static final int NONCE_SIZE = 12;
@@ -39,7 +39,7 @@ final class KeyEncryption {
             cipher.updateAAD(context);
             return ByteString.copyFrom(cipher.doFinal(plain));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK cannot seal with AES-256-GCM", e);
+            throw new IllegalStateException("failed to encrypt with AES-256-GCM", e);
         }
     }
 
@@ -56,7 +56,7 @@ final class KeyEncryption {
         } catch (AEADBadTagException e) {
             return Optional.empty();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK cannot open AES-256-GCM", e);
+            throw new IllegalStateException("failed to decrypt with AES-256-GCM", e);
         }
     }
 

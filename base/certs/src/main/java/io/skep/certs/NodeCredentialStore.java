@@ -13,22 +13,22 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's credentials on disk, under the names that Docker uses: {@code swarm-root-ca.crt}, {@code swarm-node.crt} and
- * {@code swarm-node.key} in one folder that only its owner may enter; the key's file is 0600.
+ * Stores a node's credentials under Docker's file names: {@code swarm-root-ca.crt}, {@code swarm-node.crt} and
+ * {@code swarm-node.key}. The directory has mode 0700 and the key file 0600.
  *
- * <p>Certificate and key change together, though two files cannot: the new key is first laid beside the old one as
- * {@code swarm-node.key.next}, then the certificate is replaced, which is the moment of change, then the key is
- * renamed. After a crash {@link #load} takes the key that belongs to the certificate and finishes the renaming.
+ * <p>Certificate and key must change together. The new key is first written to {@code swarm-node.key.next}; replacing
+ * the certificate is the commit point; then the key is renamed. After a crash, {@link #load} picks the key that matches
+ * the certificate and completes the rename.
  *
- * <p>One process owns the folder; calls are serialised.
+ * <p>One process owns the directory. Thread-safe.
  */
 public final class NodeCredentialStore {
-    /** What the folder holds. */
+    /** The result of loading credentials. */
     public sealed interface Stored {
         /** No certificate: the node has not joined a swarm. */
         record Nothing() implements Stored {}
 
-        /** The key is encrypted, and the unlock key is missing or not the right one. */
+        /** The key is encrypted, and the unlock key is missing or wrong. */
         record Locked() implements Stored {}
 
         record Ready(NodeCredentials credentials) implements Stored {}
@@ -99,8 +99,8 @@ public final class NodeCredentialStore {
         if (locked) {
             return new Stored.Locked();
         }
-        throw new CredentialException(certificateFile + " has no key: " + keyFile
-                + " is missing or belongs to another certificate; restore it, or leave the swarm and join again");
+        throw new CredentialException("no private key for " + certificateFile + ": " + keyFile
+                + " is missing or does not match; restore it, or leave the swarm and join again");
     }
 
     /**

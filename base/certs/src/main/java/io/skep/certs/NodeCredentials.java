@@ -10,15 +10,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Everything a node proves itself with: the root it trusts, its certificate chain and key, and the secrets that are
- * kept beside the key.
+ * A node's trust root, certificate chain and private key, and the secrets stored with the key.
  *
- * @param root what the node trusts
- * @param identity what the leaf says
+ * @param root the trusted root certificates
+ * @param identity the identity in the leaf certificate
  * @param chain the leaf and its intermediates, as the manager sent them; never empty
- * @param privateKey belongs to the leaf
- * @param keyEncryptionVersion version of the cluster's unlock keys that the key file was last written with
- * @param secrets further secrets of the node under header names, such as {@code raft-dek}; stored as the key is
+ * @param privateKey the key of the leaf certificate
+ * @param keyEncryptionVersion the version of the cluster's unlock keys that the key file was last written with
+ * @param secrets additional secrets by PEM header name, such as {@code raft-dek}; protected like the key
  */
 public record NodeCredentials(
         TrustRoot root,
@@ -54,7 +53,7 @@ public record NodeCredentials(
         List<X509Certificate> chain = Certificates.parse(chainPem, "the issued certificate");
         NodeIdentity identity = check(root, chain, now, start);
         if (!chain.getFirst().getPublicKey().equals(request.publicKey())) {
-            throw new CredentialException("the issued certificate is not of the key that was handed in");
+            throw new CredentialException("the issued certificate does not match the key of the request");
         }
         return new NodeCredentials(root, identity, chain, request.privateKey(), 0, Map.of());
     }
@@ -99,10 +98,10 @@ public record NodeCredentials(
             List<X509Certificate> path =
                     TrustPath.verify(chain, root.certificates(), now, start, TrustPath.Purpose.SERVER);
             if (path.size() < 2) {
-                throw new CredentialException("the node's certificate is itself the root");
+                throw new CredentialException("invalid node certificate: it is the root CA certificate");
             }
         } catch (PeerRefusedException e) {
-            throw new CredentialException("the node's certificate cannot be used: " + e.getMessage(), e);
+            throw new CredentialException("invalid node certificate: " + e.getMessage(), e);
         }
         return NodeIdentity.of(chain.getFirst());
     }

@@ -10,8 +10,8 @@ import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 
 /**
- * Who a node is, as its certificate says: the common name is the node's id, the organizational unit its role and the
- * organization the cluster's id.
+ * The identity in a node certificate: the common name is the node ID, the organizational unit the role, and the
+ * organization the cluster ID.
  */
 public record NodeIdentity(String nodeId, NodeRole role, String clusterId) {
     /** The name under which every manager can be verified once a node has joined. */
@@ -24,27 +24,27 @@ public record NodeIdentity(String nodeId, NodeRole role, String clusterId) {
 
     public NodeIdentity {
         if (nodeId.isEmpty() || clusterId.isEmpty()) {
-            throw new IllegalArgumentException("a node's identity needs a node id and a cluster id");
+            throw new IllegalArgumentException("a node identity requires a node ID and a cluster ID");
         }
         roleName(role);
     }
 
     /** Reads the subject; all three parts must be there. Verifies nothing: that is the trust manager's part. */
     public static NodeIdentity of(X509Certificate certificate) throws CredentialException {
-        String what = "the certificate " + Certificates.name(certificate);
+        String what = "certificate " + Certificates.name(certificate);
         X500Name subject;
         try {
             subject = X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
         } catch (IllegalArgumentException e) {
-            throw new CredentialException(what + " has a damaged subject", e);
+            throw new CredentialException(what + " has a malformed subject", e);
         }
-        String nodeId = attribute(subject, BCStyle.CN, "common name (the node's id)", what);
-        String unit = attribute(subject, BCStyle.OU, "organizational unit (the role)", what);
-        String clusterId = attribute(subject, BCStyle.O, "organization (the cluster's id)", what);
+        String nodeId = attribute(subject, BCStyle.CN, "common name (node ID)", what);
+        String unit = attribute(subject, BCStyle.OU, "organizational unit (role)", what);
+        String clusterId = attribute(subject, BCStyle.O, "organization (cluster ID)", what);
         NodeRole role = switch (unit) {
             case MANAGER_NAME -> NodeRole.MANAGER;
             case WORKER_NAME -> NodeRole.WORKER;
-            default -> throw new CredentialException(what + " names no role of a node: " + unit);
+            default -> throw new CredentialException(what + " has an unknown node role: " + unit);
         };
         return new NodeIdentity(nodeId, role, clusterId);
     }
@@ -61,7 +61,7 @@ public record NodeIdentity(String nodeId, NodeRole role, String clusterId) {
                 }
             }
         }
-        throw new CredentialException(what + " is not a node's: it has no " + meaning);
+        throw new CredentialException(what + " is not a node certificate: it has no " + meaning);
     }
 
     /** The role as it stands in certificates: {@code swarm-manager} or {@code swarm-worker}. */
@@ -73,7 +73,7 @@ public record NodeIdentity(String nodeId, NodeRole role, String clusterId) {
         return switch (role) {
             case MANAGER -> MANAGER_NAME;
             case WORKER -> WORKER_NAME;
-            case UNRECOGNIZED -> throw new IllegalArgumentException("a node is a manager or a worker");
+            case UNRECOGNIZED -> throw new IllegalArgumentException("invalid node role: expected manager or worker");
         };
     }
 

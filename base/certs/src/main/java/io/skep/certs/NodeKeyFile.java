@@ -16,13 +16,13 @@ import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The form of {@code swarm-node.key}: one PEM block with the header {@code kek-version} and one header per further
+ * The format of {@code swarm-node.key}: one PEM block with a {@code kek-version} header and one header per additional
  * secret.
  *
- * <p>Without an unlock key the block is a PKCS#8 {@code PRIVATE KEY} and the secrets are base64. With one it is a
- * PKCS#8 {@code ENCRYPTED PRIVATE KEY} whose algorithm is id-aes256-GCM (RFC 5084) with a key derived from the unlock
- * key, and each secret is base64 of nonce and sealed bytes; type and headers are authenticated together with the key,
- * so a header cannot be exchanged for one of an older file. See {@link KeyEncryption}.
+ * <p>Without an unlock key, the block is a PKCS#8 {@code PRIVATE KEY} and the secrets are base64. With one, it is a
+ * PKCS#8 {@code ENCRYPTED PRIVATE KEY} using id-aes256-GCM (RFC 5084) and a key derived from the unlock key, and each
+ * secret is the base64 of nonce and ciphertext. The block type and headers are authenticated with the key, so a header
+ * cannot be swapped for one from an older file. See {@link KeyEncryption}.
  */
 record NodeKeyFile(PrivateKey key, long keyEncryptionVersion, Map<String, ByteString> secrets) {
     static final String VERSION_HEADER = "kek-version";
@@ -35,7 +35,7 @@ record NodeKeyFile(PrivateKey key, long keyEncryptionVersion, Map<String, ByteSt
         for (Map.Entry<String, ByteString> secret : secrets.entrySet()) {
             String name = secret.getKey();
             if (name.equals(VERSION_HEADER)) {
-                throw new IllegalArgumentException(VERSION_HEADER + " is not the name of a secret");
+                throw new IllegalArgumentException("invalid secret name: " + VERSION_HEADER + " is reserved");
             }
             ByteString stored = secret.getValue();
             if (unlockKey != null) {
@@ -61,7 +61,7 @@ record NodeKeyFile(PrivateKey key, long keyEncryptionVersion, Map<String, ByteSt
                     .getEncoded();
             return new Pem(Pem.ENCRYPTED_PRIVATE_KEY, headers, ByteString.copyFrom(info)).encode();
         } catch (IOException e) {
-            throw new IllegalStateException("cannot encode an encrypted key", e);
+            throw new IllegalStateException("failed to encode encrypted key", e);
         }
     }
 
@@ -77,7 +77,9 @@ record NodeKeyFile(PrivateKey key, long keyEncryptionVersion, Map<String, ByteSt
         return switch (block.type()) {
             case Pem.PRIVATE_KEY -> Optional.of(of(block, what, PrivateKeys.parse(text, what, null), null));
             case Pem.ENCRYPTED_PRIVATE_KEY -> unlockKey == null ? Optional.empty() : unlock(block, what, unlockKey);
-            default -> throw new CredentialException(what + " holds a \"" + block.type() + "\", not a node's key");
+            default ->
+                throw new CredentialException(
+                        what + " is not a node key: unexpected PEM block \"" + block.type() + "\"");
         };
     }
 
@@ -95,7 +97,7 @@ record NodeKeyFile(PrivateKey key, long keyEncryptionVersion, Map<String, ByteSt
                     .getNonce();
             sealed = info.getEncryptedData();
         } catch (RuntimeException e) {
-            throw new CredentialException(what + " is damaged", e);
+            throw new CredentialException(what + " is corrupt", e);
         }
         Optional<byte[]> opened = KeyEncryption.open(unlockKey, KEY_PURPOSE, nonce, sealed, context(block));
         if (opened.isEmpty()) {
@@ -119,7 +121,7 @@ record NodeKeyFile(PrivateKey key, long keyEncryptionVersion, Map<String, ByteSt
                 byte[] stored = Base64.getDecoder().decode(header.getValue());
                 secrets.put(name, unlockKey == null ? ByteString.copyFrom(stored) : open(unlockKey, name, stored));
             } catch (IllegalArgumentException e) {
-                throw new CredentialException(what + ": the header " + name + " is damaged", e);
+                throw new CredentialException(what + ": header " + name + " is corrupt", e);
             }
         }
         return new NodeKeyFile(key, version, Map.copyOf(secrets));
@@ -137,7 +139,7 @@ record NodeKeyFile(PrivateKey key, long keyEncryptionVersion, Map<String, ByteSt
                         bytes.substring(KeyEncryption.NONCE_SIZE).toByteArray(),
                         new byte[0])
                 .map(ByteString::copyFrom)
-                .orElseThrow(() -> new IllegalArgumentException("sealed with another key"));
+                .orElseThrow(() -> new IllegalArgumentException("encrypted with a different key"));
     }
 
     private static String secretPurpose(String name) {

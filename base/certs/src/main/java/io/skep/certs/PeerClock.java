@@ -24,8 +24,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock of the manager that answered last, as a client interceptor reads it from a response header. Docker's
- * managers and older ones of Skep send none, and their time stays unknown. Thread-safe.
+ * A gRPC client interceptor that tracks the time of the manager that responded last, using a response header. Docker
+ * managers and older Skep managers do not send the header, so their time is unknown. Thread-safe.
  */
 public final class PeerClock implements ClientInterceptor {
     /** Seconds since the epoch. */

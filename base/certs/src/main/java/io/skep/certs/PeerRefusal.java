@@ -5,7 +5,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Why a peer was refused in a TLS handshake. */
+/** The reason why a peer was rejected in a TLS handshake. */
 public enum PeerRefusal {
     /** It showed no certificate where one is required. */
     MISSING,
@@ -20,7 +20,7 @@ public enum PeerRefusal {
     /** Anything else: damaged, forged, or made with an algorithm that is no longer safe. */
     INVALID;
 
-    /** A refusal and the sentence for the log. */
+    /** A rejection and its log message. */
     public record Reason(PeerRefusal refusal, String message) {}
 
     /**
@@ -39,7 +39,7 @@ public enum PeerRefusal {
                     && String.valueOf(cause.getMessage())
                             .toLowerCase(Locale.ROOT)
                             .contains("empty client certificate")) {
-                return Optional.of(new Reason(MISSING, "it showed no client certificate"));
+                return Optional.of(new Reason(MISSING, "no client certificate presented"));
             }
             cause = cause.getCause();
         }

@@ -2,7 +2,9 @@ package io.skep.certs;
 
 import java.security.cert.CertificateException;
 
-/** A peer's certificate that was refused, and why. Thrown inside the TLS handshake, so it comes wrapped. */
+/**
+ * Signals that a peer's certificate was rejected. It is thrown inside the TLS handshake, so callers receive it wrapped.
+ */
 final class PeerRefusedException extends CertificateException {
     private static final long serialVersionUID = 1;
 

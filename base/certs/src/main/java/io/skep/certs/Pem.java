@@ -11,10 +11,10 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * One block of a PEM text (RFC 7468, with the headers of RFC 1421): its type, headers and binary content.
+ * A PEM block (RFC 7468, with RFC 1421 headers): its type, headers and binary content.
  *
- * <p>Text around the blocks is ignored, as openssl writes it there. Inside a block everything is strict: a character
- * that is not base64, a block without an end or with another's end is an error.
+ * <p>Text between blocks is ignored, because openssl writes some. Blocks are parsed strictly: invalid base64 and a
+ * missing or mismatched END line are errors.
  */
 record Pem(String type, Map<String, String> headers, ByteString content) {
     static final String CERTIFICATE = "CERTIFICATE";
@@ -42,7 +42,7 @@ record Pem(String type, Map<String, String> headers, ByteString content) {
             if (!HEADER_NAME.matcher(header.getKey()).matches()
                     || header.getValue().chars().anyMatch(c -> c < ' ' || c > '~')
                     || !header.getValue().equals(header.getValue().strip())) {
-                throw new IllegalArgumentException("not a PEM header: " + header.getKey());
+                throw new IllegalArgumentException("invalid PEM header: " + header.getKey());
             }
         }
     }
@@ -59,7 +59,8 @@ record Pem(String type, Map<String, String> headers, ByteString content) {
      */
     static List<Pem> parse(ByteString text, String what) throws CredentialException {
         if (text.size() > MAXIMUM_SIZE) {
-            throw new CredentialException(what + " is longer than " + MAXIMUM_SIZE + " bytes, so it is no PEM file");
+            throw new CredentialException(
+                    what + " is too large for a PEM file: the limit is " + MAXIMUM_SIZE + " bytes");
         }
         List<Pem> blocks = new ArrayList<>();
         Block open = null;
@@ -73,8 +74,8 @@ record Pem(String type, Map<String, String> headers, ByteString content) {
                 }
             } else if (line.startsWith(END)) {
                 if (!line.equals(END + open.type + DASHES)) {
-                    throw new CredentialException(what + ", line " + number + ": the block \"" + open.type
-                            + "\" of line " + open.line + " is ended by another's end");
+                    throw new CredentialException(what + ", line " + number + ": END line does not match block \""
+                            + open.type + "\" at line " + open.line);
                 }
                 blocks.add(open.close(what));
                 open = null;
@@ -83,11 +84,11 @@ record Pem(String type, Map<String, String> headers, ByteString content) {
             }
         }
         if (open != null) {
-            throw new CredentialException(
-                    what + ": the block \"" + open.type + "\" of line " + open.line + " has no end; the file is cut");
+            throw new CredentialException(what + ": block \"" + open.type + "\" at line " + open.line
+                    + " has no END line; the file is truncated");
         }
         if (blocks.isEmpty()) {
-            throw new CredentialException(what + " holds no PEM block (-----BEGIN …-----)");
+            throw new CredentialException(what + " contains no PEM block (-----BEGIN …-----)");
         }
         return blocks;
     }
@@ -100,7 +101,8 @@ record Pem(String type, Map<String, String> headers, ByteString content) {
                     ? WrittenText.decode(bytes)
                     : new String(bytes, StandardCharsets.ISO_8859_1);
         } catch (CharacterCodingException e) {
-            throw new CredentialException(what + " begins as UTF-16 text and is none; the file is damaged", e);
+            throw new CredentialException(
+                    what + " has a UTF-16 byte order mark but is not valid UTF-16; the file is corrupt", e);
         }
     }
 
@@ -126,7 +128,7 @@ record Pem(String type, Map<String, String> headers, ByteString content) {
         return text.toString();
     }
 
-    /** A block whose end has not been read. */
+    /** A block whose END line has not been read yet. */
     private static final class Block {
         private final String type;
         private final int line;
@@ -145,10 +147,10 @@ record Pem(String type, Map<String, String> headers, ByteString content) {
                 String name = text.substring(0, colon);
                 String value = text.substring(colon + 1).strip();
                 if (!HEADER_NAME.matcher(name).matches() || value.chars().anyMatch(c -> c < ' ' || c > '~')) {
-                    throw new CredentialException(what + ", line " + number + ": not a PEM header");
+                    throw new CredentialException(what + ", line " + number + ": invalid PEM header");
                 }
                 if (headers.put(name, value) != null) {
-                    throw new CredentialException(what + ", line " + number + ": the header " + name + " stands twice");
+                    throw new CredentialException(what + ", line " + number + ": duplicate header " + name);
                 }
             } else if (text.isEmpty()) {
                 inContent = inContent || !headers.isEmpty();
@@ -164,7 +166,7 @@ record Pem(String type, Map<String, String> headers, ByteString content) {
                         type, headers, ByteString.copyFrom(Base64.getDecoder().decode(base64.toString())));
             } catch (IllegalArgumentException e) {
                 throw new CredentialException(
-                        what + ": the block \"" + type + "\" of line " + line + " is not base64; the file is damaged",
+                        what + ": block \"" + type + "\" at line " + line + " is not valid base64; the file is corrupt",
                         e);
             }
         }

@@ -19,11 +19,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Files and folders of certificates, keys and what else others shall not see, written so that a crash leaves the old or
- * the new content, never half.
+ * Writes certificates, keys and other sensitive files with restricted permissions. Writes are atomic: a crash leaves
+ * either the old or the new content.
  */
 public final class PrivateFiles {
-    /** Who may read a file. */
+    /** The read permissions of a file. */
     public enum Readers {
         OWNER("rw-------"),
         EVERYONE("rw-r--r--");
@@ -113,7 +113,8 @@ public final class PrivateFiles {
     private static void restrictToOwner(Path path) throws IOException {
         AclFileAttributeView view = Files.getFileAttributeView(path, AclFileAttributeView.class);
         if (view == null) {
-            throw new IOException("the file system of " + path + " cannot keep a key from other users");
+            throw new IOException("failed to restrict access to " + path
+                    + ": the file system supports neither POSIX permissions nor ACLs");
         }
         view.setAcl(List.of(AclEntry.newBuilder()
                 .setType(AclEntryType.ALLOW)
@@ -125,7 +126,7 @@ public final class PrivateFiles {
     private static Path parent(Path file) {
         Path parent = file.toAbsolutePath().getParent();
         if (parent == null) {
-            throw new IllegalArgumentException("a root folder is no file: " + file);
+            throw new IllegalArgumentException("invalid file path " + file + ": it is a root directory");
         }
         return parent;
     }

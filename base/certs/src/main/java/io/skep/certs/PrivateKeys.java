@@ -42,7 +42,7 @@ import org.bouncycastle.openssl.PEMException;
 import org.bouncycastle.openssl.bc.BcPEMDecryptorProvider;
 import org.jspecify.annotations.Nullable;
 
-/** The forms of private keys that stand in PEM files, those that openssl writes among them. */
+/** Generates, encodes and parses private keys in PEM format, including the variants that openssl writes. */
 final class PrivateKeys {
     /** Rounds of PBKDF2 with HMAC-SHA512 for keys under a passphrase (OWASP's figure of 2023). */
     private static final int PASSPHRASE_ROUNDS = 210_000;
@@ -57,7 +57,7 @@ final class PrivateKeys {
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             return generator.generateKeyPair();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no ECDSA P-256", e);
+            throw new IllegalStateException("ECDSA P-256 is not available in this JDK", e);
         }
     }
 
@@ -67,7 +67,7 @@ final class PrivateKeys {
             generator.initialize(bits);
             return generator.generateKeyPair();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no RSA", e);
+            throw new IllegalStateException("RSA is not available in this JDK", e);
         }
     }
 
@@ -104,7 +104,7 @@ final class PrivateKeys {
                     .getEncoded();
             return new Pem(Pem.ENCRYPTED_PRIVATE_KEY, info).encode();
         } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException("cannot encrypt a private key", e);
+            throw new IllegalStateException("failed to encrypt private key", e);
         }
     }
 
@@ -132,7 +132,7 @@ final class PrivateKeys {
             }
         }
         throw new CredentialException(
-                what + " holds no private key, only: " + blocks.getFirst().type());
+                what + " contains no private key; found: " + blocks.getFirst().type());
     }
 
     private static PrivateKey decode(Pem block, String what, char @Nullable [] passphrase) throws CredentialException {
@@ -140,7 +140,7 @@ final class PrivateKeys {
         boolean encrypted = block.type().equals(Pem.ENCRYPTED_PRIVATE_KEY)
                 || block.headers().containsKey("DEK-Info");
         if (encrypted && passphrase == null) {
-            throw new CredentialException(what + " is encrypted; its passphrase is needed");
+            throw new CredentialException(what + " is encrypted; a passphrase is required");
         }
         try {
             if (encrypted && !block.type().equals(Pem.ENCRYPTED_PRIVATE_KEY)) {
@@ -166,27 +166,26 @@ final class PrivateKeys {
                             what);
                 }
                 default ->
-                    throw new CredentialException(what + " holds a \"" + block.type()
-                            + "\", which is not supported; convert it with: openssl pkcs8 -topk8 -nodes");
+                    throw new CredentialException(what + " has the unsupported key format \"" + block.type()
+                            + "\"; convert it with: openssl pkcs8 -topk8 -nodes");
             };
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
             // One wrong passphrase in 256 passes the padding's check and shows only here.
             throw encrypted
                     ? wrongPassphrase(what, e)
-                    : new CredentialException(what + " holds a damaged or unsupported private key", e);
+                    : new CredentialException(what + " contains a malformed or unsupported private key", e);
         }
     }
 
     private static CredentialException wrongPassphrase(String what, Exception cause) {
-        return new CredentialException(
-                what + " cannot be decrypted: the passphrase is wrong, or the file is damaged", cause);
+        return new CredentialException("failed to decrypt " + what + ": wrong passphrase or corrupt file", cause);
     }
 
     private static byte[] decryptOpenssl(Pem block, byte[] content, String what, char @Nullable [] passphrase)
             throws CredentialException {
         String[] info = block.headers().getOrDefault("DEK-Info", "").split(",", -1);
         if (info.length != 2) {
-            throw new CredentialException(what + ": the header DEK-Info is damaged");
+            throw new CredentialException(what + ": malformed DEK-Info header");
         }
         try {
             return new BcPEMDecryptorProvider(passphrase)
@@ -213,7 +212,7 @@ final class PrivateKeys {
         } catch (BadPaddingException | InvalidKeySpecException e) {
             throw wrongPassphrase(what, e);
         } catch (GeneralSecurityException e) {
-            throw new CredentialException(what + " is encrypted in a way that is not supported", e);
+            throw new CredentialException(what + " is encrypted with an unsupported algorithm", e);
         }
     }
 
@@ -228,7 +227,7 @@ final class PrivateKeys {
         String factory = FACTORIES.get(oid);
         if (factory == null) {
             throw new CredentialException(
-                    what + " holds a key of the unsupported algorithm " + oid + "; use ECDSA, RSA or Ed25519");
+                    what + " has the unsupported key algorithm " + oid + "; use ECDSA, RSA or Ed25519");
         }
         return KeyFactory.getInstance(factory).generatePrivate(new PKCS8EncodedKeySpec(info.getEncoded()));
     }
@@ -245,12 +244,12 @@ final class PrivateKeys {
         if (key.getAlgorithm().equals("EdDSA")) {
             return "Ed25519";
         }
-        throw new CredentialException("keys of the algorithm " + key.getAlgorithm() + " cannot sign");
+        throw new CredentialException("unsupported signing key algorithm " + key.getAlgorithm());
     }
 
     static boolean match(PublicKey publicKey, PrivateKey privateKey) {
         try {
-            byte[] probe = "does this key belong to that one?".getBytes(StandardCharsets.US_ASCII);
+            byte[] probe = "key pair probe".getBytes(StandardCharsets.US_ASCII);
             Signature signer = EllipticSignatures.signature(signatureAlgorithm(privateKey), privateKey);
             signer.initSign(privateKey);
             signer.update(probe);

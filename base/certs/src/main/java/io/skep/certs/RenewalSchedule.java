@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.random.RandomGenerator;
 
-/** When a node renews its certificate. Pure: time and chance come from the caller. */
+/** Computes when a node renews its certificate. Pure: the caller supplies time and randomness. */
 public final class RenewalSchedule {
     /** How long to wait before looking again when the certificate cannot be read. */
     public static final Duration UNREADABLE_RETRY = Duration.ofMinutes(5);

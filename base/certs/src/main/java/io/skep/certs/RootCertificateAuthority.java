@@ -36,13 +36,13 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * The root certificate authority of a swarm: the trusted root and a key that signs node certificates.
+ * The root CA of a swarm: the trust root and the key that signs node certificates.
  *
- * <p>Outside of a rotation the root and the signer are the same certificate. While the root is being rotated
- * ({@link #rotatingTo}) the old root is still what nodes trust, the new key signs, and the certificate of the new key
- * signed by the old one travels with every leaf as an intermediate.
+ * <p>Normally the root and the signer are the same certificate. During a root rotation ({@link #rotatingTo}), nodes
+ * still trust the old root, the new key signs, and the cross-signed certificate of the new key is sent with every leaf
+ * as an intermediate.
  *
- * <p>Immutable, safe for use by many threads.
+ * <p>Immutable and thread-safe.
  */
 public final class RootCertificateAuthority {
     /** How long a node certificate is valid unless the cluster's specification says otherwise. */
@@ -101,7 +101,7 @@ public final class RootCertificateAuthority {
                     Certificates.encode(List.of(certificate)),
                     ByteString.copyFromUtf8(PrivateKeys.encode(keyPair.getPrivate())));
         } catch (IOException | NoSuchAlgorithmException | CredentialException e) {
-            throw new IllegalStateException("cannot make a root certificate", e);
+            throw new IllegalStateException("failed to create root CA certificate", e);
         }
     }
 
@@ -114,13 +114,13 @@ public final class RootCertificateAuthority {
     public static RootCertificateAuthority load(ByteString certificatePem, ByteString keyPem)
             throws CredentialException {
         TrustRoot root = TrustRoot.parse(certificatePem);
-        PrivateKey key = PrivateKeys.parse(keyPem, "the root's key", null);
+        PrivateKey key = PrivateKeys.parse(keyPem, "the root CA key", null);
         for (X509Certificate certificate : root.certificates()) {
             if (PrivateKeys.match(certificate.getPublicKey(), key)) {
                 return new RootCertificateAuthority(root, certificate, key, keyPem, List.of());
             }
         }
-        throw new CredentialException("the root's key does not belong to the root certificate");
+        throw new CredentialException("the root CA key does not match the root CA certificate");
     }
 
     /**
@@ -133,7 +133,7 @@ public final class RootCertificateAuthority {
             throws CredentialException {
         List<X509Certificate> crossSigned = Certificates.parse(crossSignedPem, "the cross-signed certificate");
         if (!crossSigned.getFirst().getPublicKey().equals(next.signer.getPublicKey())) {
-            throw new CredentialException("the cross-signed certificate is not of the new root");
+            throw new CredentialException("the cross-signed certificate does not match the new root CA");
         }
         return new RootCertificateAuthority(trustRoot, next.signer, next.signerKey, next.signerKeyPem, crossSigned);
     }
@@ -167,7 +167,7 @@ public final class RootCertificateAuthority {
                     new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(signer.getPublicKey()));
             return Certificates.encode(List.of(sign(builder, signerKey)));
         } catch (GeneralSecurityException | CertIOException e) {
-            throw new CredentialException("the new root cannot be signed by the old one", e);
+            throw new CredentialException("failed to cross-sign the new root CA certificate", e);
         }
     }
 
@@ -222,7 +222,7 @@ public final class RootCertificateAuthority {
             chain.addAll(intermediates);
             return Certificates.encode(chain);
         } catch (NoSuchAlgorithmException | CertIOException e) {
-            throw new IllegalStateException("cannot make a node certificate", e);
+            throw new IllegalStateException("failed to create node certificate", e);
         }
     }
 
@@ -237,7 +237,7 @@ public final class RootCertificateAuthority {
             byte[] der = builder.build(signer.build(key)).getEncoded();
             return Certificates.fromDer(der, "the new certificate");
         } catch (OperatorCreationException | IOException e) {
-            throw new CredentialException("the authority's key cannot sign", e);
+            throw new CredentialException("failed to sign with the CA key", e);
         }
     }
 

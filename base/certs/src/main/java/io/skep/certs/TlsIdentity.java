@@ -15,17 +15,18 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key and trust managers of one TLS endpoint, whose certificates can be exchanged while it runs.
+ * The key and trust managers of a TLS endpoint whose certificates can be replaced at run time.
  *
- * <p>A handshake uses the material that is current when it starts to choose a certificate; connections that stand are
- * not touched. The managers stay the same objects for ever, so an {@code SSLContext} built with them once never needs
- * to be built again. Safe for use by many threads.
+ * <p>A handshake uses the material that is current when it selects a certificate; established connections are not
+ * affected. The managers are stable objects, so an {@code SSLContext} built from them never needs to be rebuilt.
+ * Thread-safe.
  *
- * <p>The JDK asks for a certificate in two steps, first for a name, then for the chain and the key under that name. So
- * that an exchange between the steps cannot pair the chain of one with the key of the other, names are numbered and the
- * previous material stays reachable.
+ * <p>The JDK fetches a certificate in two steps: first an alias, then the chain and key for that alias. To keep a
+ * replacement between these steps from pairing one chain with another key, aliases are numbered and the previous
+ * material stays available.
  *
- * <p>A client's trust manager checks the server's name itself, whatever the engine's endpoint identification says.
+ * <p>A client's trust manager verifies the server name itself, regardless of the SSL engine's endpoint identification
+ * setting.
  */
 public final class TlsIdentity {
     /**
@@ -103,7 +104,7 @@ public final class TlsIdentity {
 
     /**
      * As {@link #serverTrust}, but takes a server too whose certificate has expired: for calls by which nodes renew
-     * theirs, and for managers among themselves, which after a long sleep of all could not agree on anything otherwise.
+     * theirs, and for managers among themselves, which could not form a quorum after a long outage otherwise.
      */
     public X509ExtendedTrustManager serverTrustEvenExpired(String expectedName) {
         return new Trust(TrustPath.Purpose.SERVER, expectedName.toLowerCase(Locale.ROOT), true);
@@ -201,7 +202,7 @@ public final class TlsIdentity {
 
         private void verify(X509Certificate @Nullable [] chain, TrustPath.Purpose asked) throws CertificateException {
             if (asked != purpose) {
-                throw new CertificateException("this trust manager verifies the other side of connections");
+                throw new CertificateException("this trust manager verifies the opposite TLS role");
             }
             List<X509Certificate> certificates = chain == null ? List.of() : List.of(chain);
             TlsMaterial own = generation.material;
@@ -277,7 +278,7 @@ public final class TlsIdentity {
     private static final class Unverified extends X509ExtendedTrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-            throw new CertificateException("clients are never accepted unverified");
+            throw new CertificateException("client certificates must be verified");
         }
 
         @Override

@@ -13,11 +13,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one side of TLS connections needs: whom it trusts and what it shows.
+ * The trusted roots, certificate chain and private key of one TLS endpoint.
  *
- * @param roots authorities whose certificates are accepted; may be empty where peers are not verified
- * @param chain shown to peers, leaf first; empty for a client that stays anonymous
- * @param privateKey belongs to the leaf; null exactly when the chain is empty
+ * @param roots the trusted CA certificates; may be empty if peers are not verified
+ * @param chain presented to peers, leaf first; empty for an anonymous client
+ * @param privateKey the key of the leaf; null if and only if the chain is empty
  */
 public record TlsMaterial(
         List<X509Certificate> roots,
@@ -30,7 +30,7 @@ public record TlsMaterial(
         roots = List.copyOf(roots);
         chain = List.copyOf(chain);
         if (chain.isEmpty() != (privateKey == null)) {
-            throw new IllegalArgumentException("a certificate chain and a key belong together");
+            throw new IllegalArgumentException("a certificate chain and a private key must be given together");
         }
     }
 
@@ -60,14 +60,14 @@ public record TlsMaterial(
         if (!PrivateKeys.match(chain.getFirst().getPublicKey(), key)) {
             for (int i = 1; i < chain.size(); i++) {
                 if (PrivateKeys.match(chain.get(i).getPublicKey(), key)) {
-                    throw new CredentialException("the certificates in " + certificateFile
-                            + " are in the wrong order: put number " + (i + 1) + ", \""
-                            + Certificates.name(chain.get(i)) + "\", first, as the key belongs to it,"
-                            + " and behind it the one that signed it");
+                    throw new CredentialException(
+                            "the certificates in " + certificateFile + " are in the wrong order: certificate " + (i + 1)
+                                    + ", \"" + Certificates.name(chain.get(i))
+                                    + "\", matches the key; put it first, followed by its issuer");
                 }
             }
-            throw new CredentialException("the key " + keyFile + " does not belong to the certificate "
-                    + certificateFile + "; give the two that were made together");
+            throw new CredentialException("private key " + keyFile + " does not match certificate " + certificateFile
+                    + "; specify a matching pair");
         }
         return new TlsMaterial(roots, chain, key);
     }
@@ -76,16 +76,16 @@ public record TlsMaterial(
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(FILE_BYTES_MAX + 1);
             if (bytes.length > FILE_BYTES_MAX) {
-                throw new CredentialException(file + " is larger than " + FILE_BYTES_MAX
-                        + " bytes, so it is no file of certificates or keys");
+                throw new CredentialException(file + " is too large for a certificate or key file: the limit is "
+                        + FILE_BYTES_MAX + " bytes");
             }
             return ByteString.copyFrom(bytes);
         } catch (NoSuchFileException e) {
             throw new CredentialException(file + " does not exist", e);
         } catch (AccessDeniedException e) {
-            throw new CredentialException(file + " may not be read by this user", e);
+            throw new CredentialException("failed to read " + file + ": permission denied", e);
         } catch (IOException e) {
-            throw new CredentialException(file + " cannot be read: " + e.getMessage(), e);
+            throw new CredentialException("failed to read " + file + ": " + e.getMessage(), e);
         }
     }
 

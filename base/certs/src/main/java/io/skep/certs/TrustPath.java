@@ -19,18 +19,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way from a peer's certificate to a root that is trusted, verified step by step so that a refusal can say what is
- * wrong.
+ * Verifies a peer's certificate chain up to a trusted root, step by step, so that a rejection can state the exact
+ * reason.
  *
- * <p>The certificates must come in order, each signed by the next, as TLS demands. The way ends at the first that a
- * trusted root has signed or that is one itself; what the peer sends after it is not looked at, so that a peer may send
- * a cross-signed certificate that is no longer needed.
+ * <p>As TLS requires, each certificate must be signed by the next. The path ends at the first certificate that is a
+ * trusted root or is signed by one. Later certificates are ignored, so a peer may send a cross-signed certificate that
+ * is no longer needed.
  */
 final class TrustPath {
-    /** What a certificate must be made for. A certificate that names no purposes is good for each. */
+    /** The required extended key usage. A certificate without that extension is valid for any purpose. */
     enum Purpose {
-        SERVER("1.3.6.1.5.5.7.3.1", "a server"),
-        CLIENT("1.3.6.1.5.5.7.3.2", "a client");
+        SERVER("1.3.6.1.5.5.7.3.1", "server authentication"),
+        CLIENT("1.3.6.1.5.5.7.3.2", "client authentication");
 
         private static final String ANY = "2.5.29.37.0";
         private final String oid;
@@ -42,7 +42,7 @@ final class TrustPath {
         }
     }
 
-    /** Whether a certificate is accepted before the start of its validity. */
+    /** Whether a certificate's notBefore date is enforced. */
     enum Start {
         ENFORCED,
         /** A trusted CA has signed the certificate, so it exists; a start in the future only shows a wrong clock. */
@@ -62,7 +62,7 @@ final class TrustPath {
             List<X509Certificate> chain, Collection<X509Certificate> roots, Instant now, Start start, Purpose purpose)
             throws PeerRefusedException {
         if (chain.isEmpty()) {
-            throw new PeerRefusedException(PeerRefusal.MISSING, "it showed no certificate");
+            throw new PeerRefusedException(PeerRefusal.MISSING, "no certificate presented");
         }
         X509Certificate leaf = chain.getFirst();
         List<X509Certificate> path = findRoot(own(chain), roots);
@@ -82,10 +82,9 @@ final class TrustPath {
                                         .generateCertPath(path.subList(0, path.size() - 1)),
                                 parameters);
             } catch (CertPathValidatorException e) {
-                throw new PeerRefusedException(
-                        PeerRefusal.INVALID, quoted(leaf) + " is not acceptable: " + e.getMessage(), e);
+                throw new PeerRefusedException(PeerRefusal.INVALID, quoted(leaf) + " is invalid: " + e.getMessage(), e);
             } catch (GeneralSecurityException e) {
-                throw new PeerRefusedException(PeerRefusal.INVALID, quoted(leaf) + " cannot be verified", e);
+                throw new PeerRefusedException(PeerRefusal.INVALID, "failed to verify " + quoted(leaf), e);
             }
         }
         requirePurpose(leaf, purpose);
@@ -104,7 +103,7 @@ final class TrustPath {
             }
             return own;
         } catch (CertificateException e) {
-            throw new PeerRefusedException(PeerRefusal.INVALID, "it showed a damaged certificate", e);
+            throw new PeerRefusedException(PeerRefusal.INVALID, "malformed certificate presented", e);
         }
     }
 
@@ -126,9 +125,8 @@ final class TrustPath {
         X509Certificate leaf = chain.getFirst();
         throw new PeerRefusedException(
                 PeerRefusal.UNKNOWN_ISSUER,
-                quoted(leaf) + " was issued by \""
-                        + chain.getLast().getIssuerX500Principal().getName()
-                        + "\", which is not an authority that is trusted here");
+                quoted(leaf) + " is signed by unknown CA \""
+                        + chain.getLast().getIssuerX500Principal().getName() + "\"");
     }
 
     static boolean isSignedBy(X509Certificate certificate, X509Certificate issuer) {
@@ -155,13 +153,13 @@ final class TrustPath {
         if (now.isAfter(notAfter)) {
             throw new PeerRefusedException(
                     PeerRefusal.EXPIRED,
-                    quoted(certificate) + " expired on " + notAfter + " and it is " + now + " here");
+                    quoted(certificate) + " expired on " + notAfter + "; the current time is " + now);
         }
         Instant notBefore = certificate.getNotBefore().toInstant();
         if (start == Start.ENFORCED && now.isBefore(notBefore)) {
             throw new PeerRefusedException(
                     PeerRefusal.NOT_YET_VALID,
-                    quoted(certificate) + " is not valid before " + notBefore + " and it is " + now + " here");
+                    quoted(certificate) + " is not valid before " + notBefore + "; the current time is " + now);
         }
     }
 
@@ -170,11 +168,11 @@ final class TrustPath {
         try {
             usages = leaf.getExtendedKeyUsage();
         } catch (CertificateParsingException e) {
-            throw new PeerRefusedException(PeerRefusal.INVALID, quoted(leaf) + " is damaged", e);
+            throw new PeerRefusedException(PeerRefusal.INVALID, quoted(leaf) + " is malformed", e);
         }
         if (usages != null && !usages.contains(purpose.oid) && !usages.contains(Purpose.ANY)) {
             throw new PeerRefusedException(
-                    PeerRefusal.WRONG_PURPOSE, quoted(leaf) + " was not made for " + purpose.text);
+                    PeerRefusal.WRONG_PURPOSE, quoted(leaf) + " is not valid for " + purpose.text);
         }
     }
 
@@ -191,12 +189,12 @@ final class TrustPath {
                 }
             }
         } catch (CertificateParsingException e) {
-            throw new PeerRefusedException(PeerRefusal.INVALID, quoted(leaf) + " is damaged", e);
+            throw new PeerRefusedException(PeerRefusal.INVALID, quoted(leaf) + " is malformed", e);
         }
-        throw new PeerRefusedException(PeerRefusal.WRONG_NAME, quoted(leaf) + " is not one of " + expected);
+        throw new PeerRefusedException(PeerRefusal.WRONG_NAME, quoted(leaf) + " is not valid for " + expected);
     }
 
     private static String quoted(X509Certificate certificate) {
-        return "the certificate \"" + Certificates.name(certificate) + "\"";
+        return "certificate \"" + Certificates.name(certificate) + "\"";
     }
 }

@@ -12,11 +12,11 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * The root certificates that the nodes of a swarm trust, together with the exact bytes they came in: digests and join
- * tokens are made of the bytes, so they are never written anew.
+ * The root CA certificates that a swarm's nodes trust, with their original PEM bytes. Digests and join tokens are
+ * computed from those bytes, so they are never re-encoded.
  *
- * <p>Every certificate verifies against itself, is signed with RSA or ECDSA and SHA-256, 384 or 512, and its key is RSA
- * of 2048 bits or more or on P-256, P-384 or P-521.
+ * <p>Every certificate is self-signed with RSA or ECDSA and SHA-256, SHA-384 or SHA-512, and has an RSA key of at least
+ * 2048 bits or a key on P-256, P-384 or P-521.
  */
 public final class TrustRoot {
     private static final Set<String> SIGNATURES = Set.of(
@@ -51,7 +51,7 @@ public final class TrustRoot {
             try {
                 EllipticSignatures.verify(certificate, certificate.getPublicKey());
             } catch (GeneralSecurityException e) {
-                throw new CredentialException(name + " is not a root: it is not signed by itself", e);
+                throw new CredentialException(name + " is not self-signed", e);
             }
         }
         return new TrustRoot(pem, certificates);
@@ -66,8 +66,8 @@ public final class TrustRoot {
             }
             if (now.isBefore(certificate.getNotBefore().toInstant())) {
                 throw new CredentialException("the root certificate " + Certificates.name(certificate)
-                        + " is not valid before " + certificate.getNotBefore().toInstant() + " and it is " + now
-                        + " here; is this machine's clock right?");
+                        + " is not valid before " + certificate.getNotBefore().toInstant() + "; the current time is "
+                        + now + "; check this host's clock");
             }
         }
     }
@@ -86,7 +86,7 @@ public final class TrustRoot {
         try {
             return MessageDigest.getInstance("SHA-256").digest(pem.toByteArray());
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK has no SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available in this JDK", e);
         }
     }
 

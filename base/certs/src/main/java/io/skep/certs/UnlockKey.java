@@ -5,10 +5,10 @@ import java.util.Base64;
 import java.util.random.RandomGenerator;
 
 /**
- * The key that unlocks a manager after a restart when the swarm is autolocked: 32 random bytes, shown to people as
+ * The key that unlocks a manager of an autolocked swarm after a restart: 32 random bytes, displayed as
  * {@code SWMKEY-1-…}.
  *
- * @param bytes the raw key, as managers hand it to each other
+ * @param bytes the raw key, as managers exchange it
  */
 public record UnlockKey(ByteString bytes) {
     private static final String PREFIX = "SWMKEY-1-";
@@ -16,7 +16,8 @@ public record UnlockKey(ByteString bytes) {
 
     public UnlockKey {
         if (bytes.size() != SIZE) {
-            throw new IllegalArgumentException("an unlock key has " + SIZE + " bytes, not " + bytes.size());
+            throw new IllegalArgumentException(
+                    "invalid unlock key: expected " + SIZE + " bytes, found " + bytes.size());
         }
     }
 
@@ -29,16 +30,16 @@ public record UnlockKey(ByteString bytes) {
     /** Reads the text form. */
     public static UnlockKey parse(String text) throws CredentialException {
         if (!text.startsWith(PREFIX)) {
-            throw new CredentialException("not an unlock key: it starts with " + PREFIX);
+            throw new CredentialException("invalid unlock key: expected the prefix " + PREFIX);
         }
         byte[] bytes;
         try {
             bytes = Base64.getDecoder().decode(text.substring(PREFIX.length()));
         } catch (IllegalArgumentException e) {
-            throw new CredentialException("not an unlock key: its last part is not base64", e);
+            throw new CredentialException("invalid unlock key: the last part is not base64", e);
         }
         if (bytes.length != SIZE) {
-            throw new CredentialException("not an unlock key: it is cut or too long");
+            throw new CredentialException("invalid unlock key: truncated or too long");
         }
         return new UnlockKey(ByteString.copyFrom(bytes));
     }

@@ -6,8 +6,8 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A text as people save it: UTF-8, or what a byte-order mark at its begin says. Editors on Windows write the mark
- * before UTF-8, and its shell writes UTF-16 into a file that output is sent to.
+ * Decodes a text file as UTF-8, or as its byte order mark indicates. Windows editors put a mark before UTF-8, and
+ * PowerShell redirects output as UTF-16.
  */
 public final class WrittenText {
     private static final char MARK = '\uFEFF';

@@ -1,6 +1,6 @@
 /**
- * X.509 for Skep: roots and node certificates of a swarm, join tokens and unlock keys, their files and their renewal,
- * and the TLS identities made of them.
+ * Certificates and keys for Skep. This package has the helpers that its subpackages share: errors, IDs and file
+ * handling.
  */
 @NullMarked
 package io.skep.certs;

@@ -135,7 +135,7 @@ class CertificateFolderTest {
                         .replace(":", ""))
                 .containsIgnoringCase(identity.fingerprint());
         assertThatThrownBy(() -> open().addClient("bob", List.of("../x"), List.of("10.0.0.1"), OPTIONS, now))
-                .hasMessageContaining("\"../x\" is no name");
+                .hasMessageContaining("invalid name \"../x\"");
     }
 
     @Test
@@ -160,8 +160,7 @@ class CertificateFolderTest {
         CertificateFolder wrong = CertificateFolder.open(folder(), keyFile -> "wrong".toCharArray());
         assertThatThrownBy(() -> wrong.addClient("bob", List.of("10.0.0.1"), OPTIONS, now))
                 .isInstanceOf(CredentialException.class)
-                .hasMessageStartingWith(
-                        folder().resolve("ca-key.pem") + " cannot be decrypted: the passphrase is wrong");
+                .hasMessageStartingWith("failed to decrypt " + folder().resolve("ca-key.pem") + ": wrong passphrase");
         try (Stream<Path> clients = Files.list(folder().resolve("clients"))) {
             assertThat(clients).containsExactly(folder().resolve("clients/alice"));
         }
@@ -174,7 +173,7 @@ class CertificateFolderTest {
         open().addServer("pi-1", addresses("10.0.0.11"), OPTIONS, now);
         byte[] before = Files.readAllBytes(folder().resolve("machines/pi-1/server-cert.pem"));
 
-        assertThatThrownBy(this::create).hasMessageContaining("ca.pem exists already");
+        assertThatThrownBy(this::create).hasMessageContaining("ca.pem already exists");
         assertThatThrownBy(() -> open().addServer("pi-1", addresses("10.0.0.12"), OPTIONS, now))
                 .hasMessageContaining("skep certs renew pi-1")
                 .hasMessageContaining("--replace");
@@ -219,7 +218,7 @@ class CertificateFolderTest {
     void aClientKnowsTheMachinesByName() throws Exception {
         create();
         assertThatThrownBy(() -> open().addClient("alice", List.of(), OPTIONS, now))
-                .hasMessageContaining("give --host ADDRESS");
+                .hasMessageContaining("specify --host ADDRESS");
         open().addServer("pi-1", addresses("10.0.0.11"), OPTIONS, now);
         open().addServer("pi-2", addresses("fd00::2"), OPTIONS, now);
 
@@ -310,9 +309,9 @@ class CertificateFolderTest {
         assertThat(openssl("verify", "-CAfile", "old-ca.pem", "machines/pi-1/server-cert.pem"))
                 .contains("OK");
         assertThatThrownBy(() -> open().renew(List.of("ca"), Duration.ZERO, true, null, now))
-                .hasMessageContaining("another authority");
+                .hasMessageContaining("the CA key cannot be replaced");
         assertThatThrownBy(() -> open().renew(List.of("nobody"), Duration.ZERO, true, null, now))
-                .hasMessageContaining("is called nobody");
+                .hasMessageContaining("no certificate named nobody");
         Instant after = now.plus(Duration.ofDays(4000));
         assertThatThrownBy(() -> open().addClient("bob", List.of("pi-1"), OPTIONS, after))
                 .hasMessageContaining("renew it first: skep certs renew ca");
@@ -355,13 +354,13 @@ class CertificateFolderTest {
         Files.copy(temporary.resolve("other.pem"), folder().resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);
 
         assertThatThrownBy(() -> open().addClient("a", List.of("10.0.0.1"), OPTIONS, now))
-                .hasMessageContaining("does not belong to " + folder().resolve("ca.pem"));
+                .hasMessageContaining("does not match " + folder().resolve("ca.pem"));
         assertThatThrownBy(() -> DockerContext.withCertificates(
                         ByteString.copyFromUtf8("x".repeat(2000)),
                         "f",
                         ByteString.EMPTY,
                         ByteString.EMPTY,
                         ByteString.EMPTY))
-                .hasMessageContaining("f is no docker context");
+                .hasMessageContaining("f is not a valid docker context");
     }
 }

@@ -45,7 +45,7 @@ class ExpiryWarningsTest {
         assertThat(ExpiryWarnings.current(certificates, before(Duration.ofDays(31))))
                 .isEmpty();
         assertThat(ExpiryWarnings.current(certificates, before(Duration.ofDays(30))))
-                .containsExactly(WHAT + " expires in 30 days, on 2026-06-01; if skep made it, renew it with:"
+                .containsExactly(WHAT + " expires in 30 days, on 2026-06-01; if skep certs issued it, renew it with:"
                         + " skep certs renew");
         assertThat(ExpiryWarnings.current(certificates, before(Duration.ofHours(23))))
                 .singleElement()
@@ -63,8 +63,9 @@ class ExpiryWarningsTest {
                 Map.of("the CA certificate ca.pem", authority(END).certificate());
 
         assertThat(ExpiryWarnings.current(authorities, before(Duration.ofDays(3))))
-                .containsExactly("the CA certificate ca.pem expires in 3 days, on 2026-06-01; if skep made it, renew it"
-                        + " with: skep certs renew ca");
+                .containsExactly(
+                        "the CA certificate ca.pem expires in 3 days, on 2026-06-01; if skep certs issued it, renew it"
+                                + " with: skep certs renew ca");
     }
 
     @Test

@@ -88,25 +88,25 @@ class HostsFileTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "a|hosts, line 2: a has no address; write: NAME ADDRESS [ADDRESS…]",
-                "a/b 10.0.0.1|hosts, line 2: \"a/b\" is no name for a machine",
-                ".. 10.0.0.1|hosts, line 2: \"..\" is no name for a machine",
-                "\"my pi\";10.0.0.2|hosts, line 2: \"my pi\" is no name for a machine",
-                "ca 10.0.0.1|hosts, line 2: \"ca\" names the authority itself",
-                "a 10.0.0.1:2376|hosts, line 2: \"10.0.0.1:2376\" cannot stand in a certificate: write it without the port",
-                "a tcp://b|hosts, line 2: \"tcp://b\" cannot stand in a certificate: write it without the protocol",
-                "a 10.0.0.256|hosts, line 2: \"10.0.0.256\" cannot stand in a certificate: the parts",
-                "a 10.0.0|hosts, line 2: \"10.0.0\" cannot stand in a certificate: write a DNS name or an IP address",
-                "a b_-|hosts, line 2: \"b_-\" cannot stand in a certificate: write a DNS name or an IP address",
-                "a fe80::1%eth0|hosts, line 2: \"fe80::1%eth0\" cannot stand in a certificate: an address with an interface",
-                "a 1::2::3|hosts, line 2: \"1::2::3\" cannot stand in a certificate: it is no IPv6 address",
-                "FIRST b|hosts, line 2: FIRST stands already in line 1",
-                "a *.lan|hosts, line 2: nobody can call a by *.lan, which stands for many names",
-                "*.lan 10.0.0.2|hosts, line 2: \"*.lan\" is no name for a machine",
-                "a 10.0.0.1|hosts, line 2: 10.0.0.1 stands already in line 1; give each machine an address of its own",
+                "a|hosts, line 2: a has no address; expected NAME ADDRESS [ADDRESS…]",
+                "a/b 10.0.0.1|hosts, line 2: invalid name \"a/b\": expected",
+                ".. 10.0.0.1|hosts, line 2: invalid name \"..\": expected",
+                "\"my pi\";10.0.0.2|hosts, line 2: invalid name \"my pi\": expected",
+                "ca 10.0.0.1|hosts, line 2: invalid name \"ca\": reserved for the CA",
+                "a 10.0.0.1:2376|hosts, line 2: invalid address \"10.0.0.1:2376\": omit the port",
+                "a tcp://b|hosts, line 2: invalid address \"tcp://b\": omit the scheme",
+                "a 10.0.0.256|hosts, line 2: invalid address \"10.0.0.256\": IPv4 octets",
+                "a 10.0.0|hosts, line 2: invalid address \"10.0.0\": expected a DNS name or an IP address",
+                "a b_-|hosts, line 2: invalid address \"b_-\": expected a DNS name or an IP address",
+                "a fe80::1%eth0|hosts, line 2: invalid address \"fe80::1%eth0\": omit the IPv6 zone",
+                "a 1::2::3|hosts, line 2: invalid address \"1::2::3\": malformed IPv6 address",
+                "FIRST b|hosts, line 2: FIRST is already listed in line 1",
+                "a *.lan|hosts, line 2: a has only the wildcard address *.lan",
+                "*.lan 10.0.0.2|hosts, line 2: invalid name \"*.lan\": expected",
+                "a 10.0.0.1|hosts, line 2: 10.0.0.1 is already listed in line 1; give each host a unique address",
                 "10.0.0.2|hosts, line 2: 10.0.0.2 has no name",
-                "10.0.0.300 a|hosts, line 2: \"10.0.0.300\" cannot stand in a certificate: the parts",
-                "10.0.0.1 a|hosts, line 2: 10.0.0.1 stands already in line 1",
+                "10.0.0.300 a|hosts, line 2: invalid address \"10.0.0.300\": IPv4 octets",
+                "10.0.0.1 a|hosts, line 2: 10.0.0.1 is already listed in line 1",
             })
     void errorsNameTheLineAndTheWord(String line, String message) {
         assertThatThrownBy(() -> HostsFile.parse("first 10.0.0.1\n" + line + "\n", "hosts"))
@@ -118,7 +118,7 @@ class HostsFileTest {
     @ValueSource(strings = {"Kone;Osoite", "Name;IP;Location", "Inventory"})
     void anUnknownTitleIsNamedInsteadOfCertified(String title) {
         assertThatThrownBy(() -> HostsFile.parse(title + "\noak;10.0.0.11\n", "hosts"))
-                .hasMessageStartingWith("hosts, line 1: \"" + title.replace(';', ' ') + "\" looks like a title");
+                .hasMessageStartingWith("hosts, line 1: \"" + title.replace(';', ' ') + "\" looks like a header");
     }
 
     @Test
@@ -132,7 +132,7 @@ class HostsFileTest {
         Path file = folder.resolve("hosts");
         assertThatThrownBy(() -> HostsFile.read(file)).hasMessageStartingWith(file + " does not exist");
         Files.writeString(file, "# nothing\n");
-        assertThatThrownBy(() -> HostsFile.read(file)).hasMessageStartingWith(file + " names no machine");
+        assertThatThrownBy(() -> HostsFile.read(file)).hasMessageStartingWith(file + " lists no hosts");
         Files.write(file, new byte[] {(byte) 0xe9, '\n'});
         assertThatThrownBy(() -> HostsFile.read(file)).hasMessageContaining("is not UTF-8");
         assertThatThrownBy(() -> HostsFile.read(folder)).isInstanceOf(CredentialException.class);
@@ -168,7 +168,7 @@ class HostsFileTest {
         try {
             address = HostAddress.parse(text);
         } catch (CredentialException e) {
-            assertThat(e.getMessage()).contains("cannot stand in a certificate");
+            assertThat(e.getMessage()).startsWith("invalid address");
             return;
         }
         assertThat(HostAddress.parse(address.text())).isEqualTo(address);

@@ -84,7 +84,7 @@ class JoinTokenTest {
     void aLongTextIsRefusedAtOnce() {
         assertThatThrownBy(() -> JoinToken.parse("SWMTKN" + "-".repeat(100_000)))
                 .isInstanceOf(CredentialException.class)
-                .hasMessage("not a join token: it has more than 1024 characters");
+                .hasMessage("invalid join token: longer than 1024 characters");
     }
 
     @Test

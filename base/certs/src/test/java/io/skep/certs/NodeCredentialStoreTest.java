@@ -177,13 +177,15 @@ class NodeCredentialStoreTest {
                 aside.resolve("swarm-node.key"),
                 folder().resolve("swarm-node.key"),
                 StandardCopyOption.REPLACE_EXISTING);
-        assertThatThrownBy(() -> store().load(null)).hasMessageContaining("swarm-node.key is missing or belongs to");
+        assertThatThrownBy(() -> store().load(null))
+                .hasMessageContaining("swarm-node.key is missing or does not match");
 
         Files.delete(folder().resolve("swarm-node.key"));
-        assertThatThrownBy(() -> store().load(null)).hasMessageContaining("swarm-node.key is missing or belongs to");
+        assertThatThrownBy(() -> store().load(null))
+                .hasMessageContaining("swarm-node.key is missing or does not match");
 
         Files.writeString(folder().resolve("swarm-node.key"), "-----BEGIN PRIVATE KEY-----\nAAAA");
-        assertThatThrownBy(() -> store().load(null)).hasMessageContaining("the file is cut");
+        assertThatThrownBy(() -> store().load(null)).hasMessageContaining("the file is truncated");
     }
 
     @Test
@@ -195,15 +197,15 @@ class NodeCredentialStoreTest {
 
         assertThat(NodeCredentials.accept(root, chain, request, NOW).identity()).isEqualTo(identity);
         assertThatThrownBy(() -> NodeCredentials.accept(root, chain, CertificateRequest.generate(), NOW))
-                .hasMessageContaining("not of the key");
+                .hasMessageContaining("does not match the key");
         assertThatThrownBy(() -> NodeCredentials.accept(root, chain, request, NOW.plus(Duration.ofDays(91))))
                 .hasMessageContaining("expired");
         assertThatThrownBy(() -> NodeCredentials.accept(root, chain, request, NOW.minus(Duration.ofHours(2))))
                 .hasMessageContaining("not valid before");
         assertThatThrownBy(() -> NodeCredentials.accept(
                         RootCertificateAuthority.create(NOW).trustRoot(), chain, request, NOW))
-                .hasMessageContaining("not an authority that is trusted here");
+                .hasMessageContaining("signed by unknown CA");
         assertThatThrownBy(() -> NodeCredentials.accept(root, root.pem(), request, NOW))
-                .hasMessageContaining("itself the root");
+                .hasMessageContaining("it is the root CA certificate");
     }
 }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The real openssl, as an independent judge of what we write and a source of what others write. */
+/** Runs the real openssl, as an independent check of Skep's output and a source of test input. */
 final class Openssl {
     private Openssl() {}
 

@@ -83,20 +83,20 @@ class PemTest {
             assertThat(PrivateKeys.parse(text, "the file", "secret".toCharArray()))
                     .isNotNull();
         } catch (CredentialException e) {
-            assertThat(e.getMessage()).startsWith("the file");
+            assertThat(e.getMessage()).matches("(?s)(failed to decrypt )?the file.*");
         }
     }
 
     @Test
     void errorsSayWhatAndWhere() {
-        assertThatThrownBy(() -> parse("nothing here")).hasMessageContaining("holds no PEM block");
-        assertThatThrownBy(() -> parse("-----BEGIN A-----\nAAAA\n")).hasMessageContaining("the file is cut");
+        assertThatThrownBy(() -> parse("nothing here")).hasMessageContaining("contains no PEM block");
+        assertThatThrownBy(() -> parse("-----BEGIN A-----\nAAAA\n")).hasMessageContaining("the file is truncated");
         assertThatThrownBy(() -> parse("x\n-----BEGIN A-----\nAAAA\n-----END B-----"))
-                .hasMessageContaining("line 4: the block \"A\" of line 2");
+                .hasMessageContaining("line 4: END line does not match block \"A\" at line 2");
         assertThatThrownBy(() -> parse("-----BEGIN A-----\nA*AA\n-----END A-----"))
-                .hasMessageContaining("is not base64");
+                .hasMessageContaining("is not valid base64");
         assertThatThrownBy(() -> parse("-----BEGIN A-----\na: 1\na: 2\n\n-----END A-----"))
-                .hasMessageContaining("stands twice");
+                .hasMessageContaining("duplicate header");
     }
 
     private static List<Pem> parse(String text) throws CredentialException {
@@ -123,7 +123,7 @@ class PemTest {
             assertThat(PrivateKeys.isEncrypted(text, name)).as(name).isEqualTo(encrypted);
             if (encrypted) {
                 assertThatThrownBy(() -> PrivateKeys.parse(text, name, null))
-                        .hasMessageContaining("its passphrase is needed");
+                        .hasMessageContaining("a passphrase is required");
                 assertThatThrownBy(() -> PrivateKeys.parse(text, name, "wrong".toCharArray()))
                         .hasMessageContaining(name);
             }
@@ -138,7 +138,7 @@ class PemTest {
         for (int i = 0; i < 1000; i++) {
             char[] wrong = ("wrong" + i).toCharArray();
             assertThatThrownBy(() -> PrivateKeys.parse(text, "key", wrong))
-                    .hasMessage("key cannot be decrypted: the passphrase is wrong, or the file is damaged");
+                    .hasMessage("failed to decrypt key: wrong passphrase or corrupt file");
         }
     }
 
@@ -160,6 +160,6 @@ class PemTest {
     void aFileWithoutEndIsRefused() {
         assertThatThrownBy(() -> TlsMaterial.read(Path.of("/dev/zero")))
                 .isInstanceOf(CredentialException.class)
-                .hasMessageContaining("is no file of certificates or keys");
+                .hasMessageContaining("is too large for a certificate or key file");
     }
 }

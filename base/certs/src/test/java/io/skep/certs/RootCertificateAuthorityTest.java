@@ -178,7 +178,7 @@ class RootCertificateAuthorityTest {
                     .contains("OK");
         }
         assertThatThrownBy(() -> RootCertificateAuthority.load(read("rsa.crt"), read("ec.key")))
-                .hasMessageContaining("does not belong");
+                .hasMessageContaining("does not match");
     }
 
     @Test
@@ -214,7 +214,7 @@ class RootCertificateAuthorityTest {
 
         assertThatThrownBy(() -> TrustRoot.parse(read("weak"))).hasMessageContaining("weak key");
         assertThatThrownBy(() -> TrustRoot.parse(read("sha1"))).hasMessageContaining("signed with SHA1withRSA");
-        assertThatThrownBy(() -> TrustRoot.parse(read("leaf"))).hasMessageContaining("not signed by itself");
+        assertThatThrownBy(() -> TrustRoot.parse(read("leaf"))).hasMessageContaining("not self-signed");
         assertThatThrownBy(() -> authority.trustRoot().requireInDate(Instant.parse("2050-01-01T00:00:00Z")))
                 .hasMessageContaining("expired");
         assertThatThrownBy(() -> authority.trustRoot().requireInDate(Instant.EPOCH))
@@ -253,7 +253,7 @@ class RootCertificateAuthorityTest {
         assertThat(moved.issuerPublicKey()).isEqualTo(next.issuerPublicKey());
         assertThat(old.issuerPublicKey()).isEqualTo(next.issuerPublicKey());
         assertThatThrownBy(() -> authority.rotatingTo(RootCertificateAuthority.create(NOW), crossSigned))
-                .hasMessageContaining("not of the new root");
+                .hasMessageContaining("does not match the new root");
     }
 
     private ByteString read(String name) throws Exception {

@@ -57,7 +57,7 @@ class TlsIdentityTest {
         return context;
     }
 
-    /** What each side saw of the other: a session, or the failure. */
+    /** The outcome of a handshake on each side: a session or a failure. */
     private record Meeting(
             @Nullable SSLSession server, @Nullable Throwable serverFailure) {}
 
@@ -193,9 +193,9 @@ class TlsIdentityTest {
                 .isInstanceOfSatisfying(
                         PeerRefusedException.class, e -> assertThat(e.refusal()).isEqualTo(PeerRefusal.WRONG_NAME));
         assertThatThrownBy(() -> worker.clientTrust().checkServerTrusted(managerChain, "EC"))
-                .hasMessageContaining("other side");
+                .hasMessageContaining("opposite TLS role");
         assertThatThrownBy(() -> TlsIdentity.unverifiedServerTrust().checkClientTrusted(workerChain, "EC"))
-                .hasMessageContaining("never");
+                .hasMessageContaining("must be verified");
     }
 
     @Test
@@ -342,14 +342,14 @@ class TlsIdentityTest {
                 .as("a server's certificate does not pass for a client's")
                 .isEqualTo(PeerRefusal.WRONG_PURPOSE);
         assertThatThrownBy(() -> TlsMaterial.load(null, folder.resolve("server-cert.pem"), folder.resolve("key.pem")))
-                .hasMessageContaining("does not belong to the certificate");
+                .hasMessageContaining("does not match certificate");
         Path reversed = folder.resolve("reversed.pem");
         Files.writeString(
                 reversed,
                 Files.readString(folder.resolve("ca.pem")) + Files.readString(folder.resolve("server-cert.pem")));
         assertThatThrownBy(() -> TlsMaterial.load(null, reversed, folder.resolve("server-key.pem")))
                 .hasMessageStartingWith(
-                        "the certificates in " + reversed + " are in the wrong order: put number 2, \"CN=");
+                        "the certificates in " + reversed + " are in the wrong order: certificate 2, \"CN=");
         assertThatThrownBy(() -> TlsMaterial.load(null, folder.resolve("ca.pem"), folder.resolve("ca-key.pem")))
                 .hasMessageContaining("is encrypted");
         assertThatThrownBy(() -> TlsMaterial.load(null, folder.resolve("no.pem"), folder.resolve("key.pem")))

@@ -19,12 +19,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code skep access}: who may do what through the API. */
+/** {@code skep access}: manages role-based access control for the API. */
 @Command(
         name = "access",
         description = {
-            "Says who may do what through the API. A person is the name in their certificate.",
-            "Until \"skep access enable\" every certificate is an administrator's."
+            "Manage role-based access control for the API.",
+            "A user is the common name of a client certificate. Until you run \"skep access enable\", every certificate"
+                    + " has the admin role."
         },
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
@@ -56,7 +57,7 @@ final class AccessCommand implements Runnable {
 
     @Command(
             name = "enable",
-            description = "Lets the rules hold. Refuses to lock you out.",
+            description = "Enable access control. Fails if it would lock you out.",
             mixinStandardHelpOptions = true)
     private static final class Enable implements Callable<Integer> {
         private final Terminal terminal;
@@ -71,14 +72,15 @@ final class AccessCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             var _ = engine.post(PATH, Map.of("Enabled", true));
-            terminal.out().println("The rules hold. Who has none may do nothing; \"skep access ls\" shows them.");
+            terminal.out()
+                    .println("Access control is enabled. Users without a rule have no access; see \"skep access ls\".");
             return CommandLine.ExitCode.OK;
         }
     }
 
     @Command(
             name = "disable",
-            description = "Makes every certificate an administrator's again. The rules stay for later.",
+            description = "Disable access control: every certificate has the admin role again. Rules are kept.",
             mixinStandardHelpOptions = true)
     private static final class Disable implements Callable<Integer> {
         private final Terminal terminal;
@@ -93,7 +95,8 @@ final class AccessCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             var _ = engine.post(PATH, Map.of("Enabled", false));
-            terminal.out().println("Every certificate is an administrator's now, except those that were revoked.");
+            terminal.out()
+                    .println("Access control is disabled. Every certificate that is not revoked has the admin role.");
             return CommandLine.ExitCode.OK;
         }
     }
@@ -101,8 +104,9 @@ final class AccessCommand implements Runnable {
     @Command(
             name = "grant",
             description = {
-                "Gives somebody a role: viewer, operator or admin.",
-                "It holds where any of the scopes says so, and everywhere without one."
+                "Grant a role to a user or group.",
+                "The role applies to objects that match any --stack, --label or --node, or to the whole cluster if none"
+                        + " is given."
             },
             mixinStandardHelpOptions = true)
     private static final class Grant implements Callable<Integer> {
@@ -111,30 +115,39 @@ final class AccessCommand implements Runnable {
         @Mixin
         private EngineApi engine = new EngineApi();
 
-        @Parameters(index = "0", paramLabel = "WHO", description = "Name in a certificate, or group:NAME.")
+        @Parameters(
+                index = "0",
+                paramLabel = "SUBJECT",
+                description = "User (common name of the certificate), or group:NAME")
         private String subject = "";
 
-        @Parameters(index = "1", paramLabel = "ROLE", description = "viewer, operator or admin.")
+        @Parameters(index = "1", paramLabel = "ROLE", description = "Role: viewer, operator or admin")
         private String role = "";
 
-        @Option(names = "--stack", paramLabel = "STACK", description = "Stack; * stands for any characters.")
+        @Option(
+                names = "--stack",
+                paramLabel = "STACK",
+                description = "Limit the role to a stack; * is a wildcard (repeatable)")
         private List<String> stacks = new ArrayList<>();
 
-        @Option(names = "--label", paramLabel = "LABEL", description = "Label of objects, with or without =value.")
+        @Option(
+                names = "--label",
+                paramLabel = "LABEL",
+                description = "Limit the role to objects with a label, KEY or KEY=VALUE (repeatable)")
         private List<String> labels = new ArrayList<>();
 
         @Option(
                 names = "--node",
                 paramLabel = "NODE",
-                description = "Node, and the tasks there; * stands for any characters.")
+                description = "Limit the role to a node and its tasks; * is a wildcard (repeatable)")
         private List<String> nodes = new ArrayList<>();
 
         @Option(
                 names = "--allow",
-                paramLabel = "WHAT",
-                description = "Additional permission: environment, or KIND:NAME with capability, config, device, image,"
-                        + " log-driver, mount, name, network, port, secret, share, sysctl, ulimit, volume or"
-                        + " volume-driver.")
+                paramLabel = "PERMISSION",
+                description = "Additional permission (repeatable): environment, or KIND:NAME, where KIND is capability,"
+                        + " config, device, image, log-driver, mount, name, network, port, secret, share, sysctl,"
+                        + " ulimit, volume or volume-driver")
         private List<String> allowed = new ArrayList<>();
 
         private Grant(Terminal terminal) {
@@ -151,7 +164,7 @@ final class AccessCommand implements Runnable {
             rule.put("Nodes", nodes);
             rule.put("Allowed", allowed);
             var _ = engine.post(PATH, Map.of("Grant", rule));
-            terminal.out().println("Granted" + (isEnabled() ? "." : ", for when you say: skep access enable"));
+            terminal.out().println("Granted" + (isEnabled() ? "." : ". It takes effect after: skep access enable"));
             return CommandLine.ExitCode.OK;
         }
 
@@ -163,8 +176,8 @@ final class AccessCommand implements Runnable {
     @Command(
             name = "socket",
             description = {
-                "Makes a socket on each node for a program that may do less, such as a proxy or a log viewer.",
-                "\"skep access revoke socket:NAME\" takes it away."
+                "Create a restricted API socket on every node, for example for a reverse proxy or a log viewer.",
+                "Remove it with \"skep access revoke socket:NAME\"."
             },
             mixinStandardHelpOptions = true)
     private static final class Socket implements Callable<Integer> {
@@ -173,13 +186,20 @@ final class AccessCommand implements Runnable {
         @Mixin
         private EngineApi engine = new EngineApi();
 
-        @Parameters(index = "0", paramLabel = "NAME", description = "Name of the socket, such as traefik.")
+        @Parameters(index = "0", paramLabel = "NAME", description = "Socket name, such as traefik")
         private String name = "";
 
-        @Option(names = "--role", paramLabel = "ROLE", defaultValue = "viewer", description = "viewer or operator.")
+        @Option(
+                names = "--role",
+                paramLabel = "ROLE",
+                defaultValue = "viewer",
+                description = "Role: viewer or operator (default: ${DEFAULT-VALUE})")
         private String role = "";
 
-        @Option(names = "--stack", paramLabel = "STACK", description = "Stack; * stands for any characters.")
+        @Option(
+                names = "--stack",
+                paramLabel = "STACK",
+                description = "Limit the role to a stack; * is a wildcard (repeatable)")
         private List<String> stacks = new ArrayList<>();
 
         private Socket(Terminal terminal) {
@@ -190,8 +210,9 @@ final class AccessCommand implements Runnable {
         public Integer call() throws IOException {
             Map<String, Object> rule = Map.of("Subject", "socket:" + name, "Role", role, "Stacks", stacks);
             var _ = engine.post(PATH, Map.of("Grant", rule));
-            String root = WhyCommand.text(engine.get("/info"), "DockerRootDir");
-            terminal.out().println("Made. A service on a manager finds it as /var/run/docker.sock with");
+            String root = JsonFields.text(engine.get("/info"), "DockerRootDir");
+            terminal.out()
+                    .println("Socket created. To mount it as /var/run/docker.sock in a service on a manager, use:");
             terminal.out()
                     .println("  --constraint node.role==manager --mount type=bind,source=" + root + "/sockets/" + name
                             + ",target=/var/run");
@@ -202,8 +223,8 @@ final class AccessCommand implements Runnable {
     @Command(
             name = "revoke",
             description = {
-                "Ends all rules for somebody, or one certificate for good.",
-                "Open connections that may do less than before end too."
+                "Remove all rules of a user or group, or permanently revoke a certificate.",
+                "Open connections that lose permissions are closed."
             },
             mixinStandardHelpOptions = true)
     private static final class Revoke implements Callable<Integer> {
@@ -214,14 +235,14 @@ final class AccessCommand implements Runnable {
 
         @Parameters(
                 arity = "0..1",
-                paramLabel = "WHO",
-                description = "Name in a certificate, or group:NAME, as it was granted.")
+                paramLabel = "SUBJECT",
+                description = "User (common name of the certificate), or group:NAME, as it was granted")
         private @Nullable String subject;
 
         @Option(
                 names = "--certificate",
                 paramLabel = "FILE",
-                description = "Certificate that nobody may use any more, such as skep-certs/clients/anna/cert.pem.")
+                description = "Certificate to revoke, such as skep-certs/clients/anna/cert.pem")
         private @Nullable Path certificate;
 
         private Revoke(Terminal terminal) {
@@ -231,7 +252,7 @@ final class AccessCommand implements Runnable {
         @Override
         public Integer call() throws IOException, CredentialException {
             if ((subject == null) == (certificate == null)) {
-                throw new EngineApi.RefusedException("give either WHO, or --certificate FILE");
+                throw new EngineApi.RefusedException("specify either SUBJECT or --certificate FILE");
             }
             if (certificate != null) {
                 var identity = CertificateFolder.identity(certificate);
@@ -248,7 +269,7 @@ final class AccessCommand implements Runnable {
         }
     }
 
-    @Command(name = "ls", description = "Lists the rules.", mixinStandardHelpOptions = true)
+    @Command(name = "ls", description = "List access rules.", mixinStandardHelpOptions = true)
     private static final class ListRules implements Callable<Integer> {
         private final Terminal terminal;
 
@@ -265,16 +286,16 @@ final class AccessCommand implements Runnable {
             terminal.out()
                     .println(
                             Boolean.TRUE.equals(access.get("Enabled"))
-                                    ? "The rules hold."
-                                    : "The rules do not hold yet: every certificate is an administrator's.");
-            terminal.out().println(ROW.formatted("WHO", "ROLE", "WHERE", "ALSO"));
-            for (Map<?, ?> rule : WhyCommand.objects(access, "Rules")) {
+                                    ? "Access control is enabled."
+                                    : "Access control is disabled: every certificate has the admin role.");
+            terminal.out().println(ROW.formatted("SUBJECT", "ROLE", "SCOPE", "PERMISSIONS"));
+            for (Map<?, ?> rule : JsonFields.objects(access, "Rules")) {
                 terminal.out().println(row(rule));
             }
-            for (Map<?, ?> revoked : WhyCommand.objects(access, "Revoked")) {
+            for (Map<?, ?> revoked : JsonFields.objects(access, "Revoked")) {
                 terminal.out()
-                        .println("revoked certificate of " + WhyCommand.text(revoked, "Name") + ": "
-                                + WhyCommand.text(revoked, "Fingerprint"));
+                        .println("revoked certificate of " + JsonFields.text(revoked, "Name") + ": "
+                                + JsonFields.text(revoked, "Fingerprint"));
             }
             return CommandLine.ExitCode.OK;
         }
@@ -284,22 +305,22 @@ final class AccessCommand implements Runnable {
         String where = String.join(
                 ", ",
                 Stream.of(
-                                WhyCommand.texts(rule, "Stacks").stream().map(each -> "stack " + each),
-                                WhyCommand.texts(rule, "Labels").stream().map(each -> "label " + each),
-                                WhyCommand.texts(rule, "Nodes").stream().map(each -> "node " + each))
+                                JsonFields.texts(rule, "Stacks").stream().map(each -> "stack " + each),
+                                JsonFields.texts(rule, "Labels").stream().map(each -> "label " + each),
+                                JsonFields.texts(rule, "Nodes").stream().map(each -> "node " + each))
                         .flatMap(parts -> parts)
                         .toList());
         return ROW.formatted(
-                        WhyCommand.text(rule, "Subject"),
-                        WhyCommand.text(rule, "Role"),
-                        where.isEmpty() ? "everywhere" : where,
-                        String.join(", ", WhyCommand.texts(rule, "Allowed")))
+                        JsonFields.text(rule, "Subject"),
+                        JsonFields.text(rule, "Role"),
+                        where.isEmpty() ? "cluster" : where,
+                        String.join(", ", JsonFields.texts(rule, "Allowed")))
                 .stripTrailing();
     }
 
     @Command(
             name = "log",
-            description = "Shows a node's audit log, one line of JSON for each request.",
+            description = "Show a node's audit log, one JSON line per request.",
             mixinStandardHelpOptions = true)
     private static final class Log implements Callable<Integer> {
         private final Terminal terminal;
@@ -307,14 +328,18 @@ final class AccessCommand implements Runnable {
         @Mixin
         private EngineApi engine = new EngineApi();
 
-        @Option(names = "--user", paramLabel = "WHO", defaultValue = "", description = "Only what this person asked.")
+        @Option(
+                names = "--user",
+                paramLabel = "USER",
+                defaultValue = "",
+                description = "Show only requests of this user")
         private String user = "";
 
         @Option(
                 names = {"-n", "--tail"},
                 paramLabel = "LINES",
                 defaultValue = "100",
-                description = "How many of the last lines (default: ${DEFAULT-VALUE}).")
+                description = "Number of lines to show from the end of the log (default: ${DEFAULT-VALUE})")
         private int tail;
 
         private Log(Terminal terminal) {
@@ -324,7 +349,7 @@ final class AccessCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             Map<?, ?> log = engine.get(PATH + "/log?tail=" + tail + "&user=" + WhyCommand.encoded(user));
-            for (Map<?, ?> entry : WhyCommand.objects(log, "Entries")) {
+            for (Map<?, ?> entry : JsonFields.objects(log, "Entries")) {
                 terminal.out().println(EngineApi.json(entry));
             }
             return CommandLine.ExitCode.OK;
@@ -334,8 +359,8 @@ final class AccessCommand implements Runnable {
     @Command(
             name = "check",
             description = {
-                "Answers whether somebody may do something, and by which rule. Exit code 1 means no.",
-                "For example: skep access check anna service rm shop_web"
+                "Check whether a user may run a docker command, and show the matching rule. Exits with 1 if not.",
+                "Example: skep access check anna service rm shop_web"
             },
             mixinStandardHelpOptions = true)
     private static final class Check implements Callable<Integer> {
@@ -344,13 +369,13 @@ final class AccessCommand implements Runnable {
         @Mixin
         private EngineApi engine = new EngineApi();
 
-        @Option(names = "--group", paramLabel = "GROUP", description = "Group in the person's certificate.")
+        @Option(names = "--group", paramLabel = "GROUP", description = "Group in the user's certificate (repeatable)")
         private List<String> groups = new ArrayList<>();
 
-        @Parameters(index = "0", paramLabel = "WHO", description = "Name in a certificate.")
+        @Parameters(index = "0", paramLabel = "USER", description = "User (common name of the certificate)")
         private String name = "";
 
-        @Parameters(index = "1..*", paramLabel = "COMMAND", description = "What docker would be told.")
+        @Parameters(index = "1..*", paramLabel = "COMMAND", description = "Arguments of the docker command")
         private List<String> words = new ArrayList<>();
 
         private Check(Terminal terminal) {
@@ -361,10 +386,10 @@ final class AccessCommand implements Runnable {
         public Integer call() throws IOException {
             Map<?, ?> answer = engine.post(PATH + "/check", Map.of("Name", name, "Groups", groups, "Words", words));
             if (!Boolean.TRUE.equals(answer.get("Allowed"))) {
-                terminal.out().println("no: " + WhyCommand.text(answer, "Reason"));
+                terminal.out().println("no: " + JsonFields.text(answer, "Reason"));
                 return CommandLine.ExitCode.SOFTWARE;
             }
-            terminal.out().println(answer.get("Rule") instanceof Map<?, ?> rule ? "yes, by: " + row(rule) : "yes");
+            terminal.out().println(answer.get("Rule") instanceof Map<?, ?> rule ? "yes, by rule: " + row(rule) : "yes");
             return CommandLine.ExitCode.OK;
         }
     }

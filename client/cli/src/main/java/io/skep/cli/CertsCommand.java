@@ -28,10 +28,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code skep certs}: certificates for the Docker API's mutual TLS. */
+/** {@code skep certs}: manages the certificates for mutual TLS on the Docker API. */
 @Command(
         name = "certs",
-        description = "Makes the certificates that secure the engines' API (port 2376).",
+        description = "Manage TLS certificates for the Docker API (port 2376).",
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
 final class CertsCommand implements Runnable {
@@ -57,33 +57,33 @@ final class CertsCommand implements Runnable {
         spec.commandLine().usage(spec.commandLine().getOut());
     }
 
-    /** Where everything is kept, and how its authority's key is opened. */
+    /** Options for the certificate directory and the passphrase of its CA key. */
     private static final class Place {
         @Option(
                 names = "--dir",
-                paramLabel = "FOLDER",
+                paramLabel = "DIR",
                 defaultValue = "skep-certs",
-                description = "Folder of the authority and all it has certified (default: ./skep-certs).")
+                description = "Directory of the CA and its certificates (default: ./skep-certs)")
         private Path folder = Path.of("skep-certs");
 
         @Option(
                 names = "--passphrase-file",
                 paramLabel = "FILE",
-                description = "File whose first line is the passphrase of the authority's key. Otherwise the variable "
-                        + PASSPHRASE_VARIABLE + " is used, or you are asked.")
+                description = "File with the passphrase of the CA key on its first line (default: read "
+                        + PASSPHRASE_VARIABLE + ", or prompt)")
         private @Nullable Path passphraseFile;
 
         CertificateFolder open(Terminal terminal) throws CredentialException {
             return CertificateFolder.open(folder, keyFile -> {
                 char[] given = given(terminal);
-                return given != null ? given : terminal.secrets().ask("Passphrase of " + keyFile);
+                return given != null ? given : terminal.secrets().ask("Passphrase for " + keyFile);
             });
         }
 
         /** The passphrase from the file or the environment; null when there is none. */
         char @Nullable [] given(Terminal terminal) throws CredentialException {
             String text = terminal.environment().get(PASSPHRASE_VARIABLE);
-            String origin = "the variable " + PASSPHRASE_VARIABLE;
+            String origin = "environment variable " + PASSPHRASE_VARIABLE;
             if (passphraseFile != null) {
                 origin = passphraseFile.toString();
                 text = readFirstLine(passphraseFile);
@@ -101,89 +101,86 @@ final class CertsCommand implements Runnable {
                         .findFirst()
                         .orElse("");
             } catch (NoSuchFileException e) {
-                throw new CredentialException("the passphrase file " + file + " does not exist", e);
+                throw new CredentialException("passphrase file " + file + " does not exist", e);
             } catch (IOException e) {
-                throw new CredentialException("the passphrase file " + file + " cannot be read as text", e);
+                throw new CredentialException("failed to read passphrase file " + file + " as text", e);
             }
         }
 
         static char[] requireUsable(char[] passphrase, String origin) throws CredentialException {
             if (passphrase.length == 0) {
-                throw new CredentialException(origin + " holds an empty passphrase; give one with characters in it");
+                throw new CredentialException("invalid passphrase from " + origin + ": it must not be empty");
             }
             return passphrase;
         }
     }
 
-    /** How new certificates are made. */
+    /** Options for issuing certificates. */
     private static final class Making {
         private static final int MAXIMUM_DAYS = 36_500;
 
-        @Option(names = "--rsa", description = "RSA keys of 3072 bits instead of ECDSA P-256.")
+        @Option(names = "--rsa", description = "Use RSA 3072 keys instead of ECDSA P-256")
         private boolean rsa;
 
         @Option(
                 names = "--days",
                 paramLabel = "DAYS",
                 defaultValue = "730",
-                description = "How long it is valid (default: ${DEFAULT-VALUE}).")
+                description = "Validity period in days (default: ${DEFAULT-VALUE})")
         private int days;
 
         @Option(
                 names = "--port",
                 paramLabel = "PORT",
                 defaultValue = "2376",
-                description = "Port of the engines' API (default: ${DEFAULT-VALUE}).")
+                description = "Docker API port (default: ${DEFAULT-VALUE})")
         private int port;
 
         @Option(
                 names = "--install-dir",
-                paramLabel = "FOLDER",
+                paramLabel = "DIR",
                 defaultValue = "/etc/skep/certs",
-                description = "Where machines will keep their certificates; stands in daemon.json"
-                        + " (default: ${DEFAULT-VALUE}).")
+                description = "Certificate directory on the target host, used in the generated daemon.json"
+                        + " (default: ${DEFAULT-VALUE})")
         private String installFolder = "";
 
-        @Option(names = "--replace", description = "Replace what exists already.")
+        @Option(names = "--replace", description = "Overwrite existing certificates")
         private boolean replace;
 
         CertificateOptions options() throws CredentialException {
             if (port < 1 || port > 65_535) {
-                throw new CredentialException("--port " + port + " is no port; give 1 to 65535");
+                throw new CredentialException("invalid --port " + port + ": expected 1 to 65535");
             }
             return new CertificateOptions(rsa, validity(days), port, installFolder, replace);
         }
 
         static Duration validity(int days) throws CredentialException {
             if (days < 1 || days > MAXIMUM_DAYS) {
-                throw new CredentialException("--days " + days + " is out of range; give 1 to " + MAXIMUM_DAYS);
+                throw new CredentialException("invalid --days " + days + ": expected 1 to " + MAXIMUM_DAYS);
             }
             return Duration.ofDays(days);
         }
     }
 
-    /** The first step: the authority. */
-    @Command(
-            name = "init",
-            description = "Makes the authority that all other certificates come from.",
-            mixinStandardHelpOptions = true)
+    /** Creates the CA. */
+    @Command(name = "init", description = "Create the certificate authority (CA).", mixinStandardHelpOptions = true)
     private static final class Init implements Callable<Integer> {
         private final Terminal terminal;
 
         @Mixin
         private Place place = new Place();
 
-        @Option(names = "--passphrase", description = "Ask for a passphrase and encrypt the authority's key with it.")
+        @Option(names = "--passphrase", description = "Prompt for a passphrase and encrypt the CA key with it")
         private boolean askPassphrase;
 
-        @Option(names = "--rsa", description = "An RSA key of 3072 bits instead of ECDSA P-256.")
+        @Option(names = "--rsa", description = "Use an RSA 3072 key instead of ECDSA P-256")
         private boolean rsa;
 
         @Option(
                 names = "--days",
                 paramLabel = "DAYS",
                 defaultValue = "3650",
-                description = "How long it is valid (default: ${DEFAULT-VALUE}).")
+                description = "Validity period in days (default: ${DEFAULT-VALUE})")
         private int days;
 
         private Init(Terminal terminal) {
@@ -202,30 +199,30 @@ final class CertsCommand implements Runnable {
                     Making.validity(days),
                     passphrase,
                     terminal.clock().instant());
-            terminal.out().println("Made the authority in " + place.folder + ":");
-            terminal.out().println("  ca.pem      everybody may have it");
+            terminal.out().println("Created the CA in " + place.folder + ":");
+            terminal.out().println("  ca.pem      CA certificate (public)");
             terminal.out()
-                    .println("  ca-key.pem  keep it secret: it opens every engine; "
+                    .println("  ca-key.pem  CA key: keep it secret, it grants full control of every host; "
                             + (passphrase == null
-                                    ? "not encrypted (--passphrase would)"
+                                    ? "not encrypted (see --passphrase)"
                                     : "encrypted with your passphrase"));
             terminal.out()
-                    .println("Next: skep certs server NAME --address ADDRESS, or for many: skep certs fleet FILE");
+                    .println(
+                            "Next: skep certs server NAME --address ADDRESS, or for many hosts: skep certs fleet FILE");
             return CommandLine.ExitCode.OK;
         }
 
         private char[] askTwice() throws CredentialException {
-            char[] first =
-                    Place.requireUsable(terminal.secrets().ask("Passphrase for the authority's key"), "your answer");
-            if (!Arrays.equals(first, terminal.secrets().ask("The same again"))) {
-                throw new CredentialException("the two passphrases differ; nothing was made, try again");
+            char[] first = Place.requireUsable(terminal.secrets().ask("Passphrase for the CA key"), "the prompt");
+            if (!Arrays.equals(first, terminal.secrets().ask("Repeat the passphrase"))) {
+                throw new CredentialException("the passphrases do not match; nothing was created");
             }
             return first;
         }
     }
 
-    /** One engine. */
-    @Command(name = "server", description = "Makes the certificate of one engine.", mixinStandardHelpOptions = true)
+    /** Issues a server certificate. */
+    @Command(name = "server", description = "Issue a server certificate for one host.", mixinStandardHelpOptions = true)
     private static final class Server implements Callable<Integer> {
         private final Terminal terminal;
 
@@ -235,7 +232,7 @@ final class CertsCommand implements Runnable {
         @Mixin
         private Making making = new Making();
 
-        @Parameters(paramLabel = "NAME", description = "The machine's name, such as pi-1.")
+        @Parameters(paramLabel = "NAME", description = "Host name, such as pi-1")
         private String name = "";
 
         @Option(
@@ -243,7 +240,7 @@ final class CertsCommand implements Runnable {
                 paramLabel = "ADDRESS",
                 required = true,
                 split = ",",
-                description = "DNS name or IP address by which clients call it; may be repeated.")
+                description = "DNS name or IP address that clients connect to (repeatable)")
         private List<String> addresses = new ArrayList<>();
 
         private Server(Terminal terminal) {
@@ -258,15 +255,15 @@ final class CertsCommand implements Runnable {
             }
             Path made = place.open(terminal)
                     .addServer(name, parsed, making.options(), terminal.clock().instant());
-            terminal.out().println("Made " + made + ": copy it to " + name + " as " + making.installFolder);
+            terminal.out().println("Created " + made + ": copy it to " + name + " as " + making.installFolder);
             return CommandLine.ExitCode.OK;
         }
     }
 
-    /** One person. */
+    /** Issues a client certificate. */
     @Command(
             name = "client",
-            description = "Makes the certificate of somebody who may command the engines.",
+            description = "Issue a client certificate for a user or an application.",
             mixinStandardHelpOptions = true)
     private static final class Client implements Callable<Integer> {
         private final Terminal terminal;
@@ -277,22 +274,22 @@ final class CertsCommand implements Runnable {
         @Mixin
         private Making making = new Making();
 
-        @Parameters(paramLabel = "NAME", description = "The person's or program's name, such as alice.")
+        @Parameters(paramLabel = "NAME", description = "User or application name, such as alice")
         private String name = "";
 
         @Option(
                 names = "--host",
                 paramLabel = "HOST",
                 split = ",",
-                description = "Engine to command: a machine made here, or an address; may be repeated"
-                        + " (default: all machines made here).")
+                description = "Host to connect to: the name of a server certificate in --dir, or an address"
+                        + " (repeatable; default: all hosts in --dir)")
         private List<String> hosts = new ArrayList<>();
 
         @Option(
                 names = "--group",
                 paramLabel = "GROUP",
                 split = ",",
-                description = "Group that the person belongs to, such as a team; may be repeated.")
+                description = "Group of the user, for access control (repeatable)")
         private List<String> groups = new ArrayList<>();
 
         private Client(Terminal terminal) {
@@ -308,7 +305,7 @@ final class CertsCommand implements Runnable {
                             hosts,
                             making.options(),
                             terminal.clock().instant());
-            terminal.out().println("Made " + made + "; use it with one of these:");
+            terminal.out().println("Created " + made + "; to use it, run one of:");
             terminal.out().println("  bash, zsh:   source " + made.resolve("env.sh"));
             terminal.out().println("  PowerShell:  . " + made.resolve("env.ps1"));
             try (var contexts = Files.newDirectoryStream(made, "*.dockercontext")) {
@@ -321,12 +318,12 @@ final class CertsCommand implements Runnable {
         }
     }
 
-    /** Many engines. */
+    /** Issues the certificates for a list of hosts. */
     @Command(
             name = "fleet",
             description = {
-                "Makes all certificates for many machines: one folder for each, ready to copy.",
-                "HOSTS_FILE has one line per machine: NAME ADDRESS [ADDRESS...]; # begins a comment."
+                "Issue server and client certificates for a list of hosts, one directory per host.",
+                "HOSTS_FILE has one line per host: NAME ADDRESS [ADDRESS...]; # starts a comment."
             },
             mixinStandardHelpOptions = true)
     private static final class Fleet implements Callable<Integer> {
@@ -338,7 +335,7 @@ final class CertsCommand implements Runnable {
         @Mixin
         private Making making = new Making();
 
-        @Parameters(paramLabel = "HOSTS_FILE", description = "The list of machines.")
+        @Parameters(paramLabel = "HOSTS_FILE", description = "File with the list of hosts")
         private Path hostsFile = Path.of("");
 
         private Fleet(Terminal terminal) {
@@ -352,20 +349,19 @@ final class CertsCommand implements Runnable {
                     .addFleet(machines, making.options(), terminal.clock().instant());
             for (Path machine : made) {
                 terminal.out()
-                        .println("Made " + machine + ": copy it to " + machine.getFileName() + " as "
-                                + making.installFolder + ", all but its folder client, which is for you");
+                        .println("Created " + machine + ": copy it to " + machine.getFileName() + " as "
+                                + making.installFolder + ", except for the client directory, which is for you");
             }
             int unchanged = machines.size() - made.size();
             if (unchanged > 0) {
-                terminal.out()
-                        .println(unchanged + " of " + machines.size() + " machines had their certificates already");
+                terminal.out().println(unchanged + " of " + machines.size() + " hosts already had certificates");
             }
             return CommandLine.ExitCode.OK;
         }
     }
 
-    /** What there is. */
-    @Command(name = "show", description = "Lists all certificates and when they end.", mixinStandardHelpOptions = true)
+    /** Lists certificates. */
+    @Command(name = "show", description = "List certificates and their expiry dates.", mixinStandardHelpOptions = true)
     private static final class Show implements Callable<Integer> {
         private static final String ROW = "%-24s %-9s %-10s %9s  %s";
 
@@ -398,12 +394,12 @@ final class CertsCommand implements Runnable {
         }
     }
 
-    /** The same again for longer. */
+    /** Renews certificates. */
     @Command(
             name = "renew",
             description = {
-                "Issues certificates anew for the same names and addresses: those named, or all that end soon.",
-                "The authority itself is renewed only when named: skep certs renew ca"
+                "Renew the named certificates, or all that expire soon. Names and addresses are kept.",
+                "The CA is renewed only when named: skep certs renew ca"
             },
             mixinStandardHelpOptions = true)
     private static final class Renew implements Callable<Integer> {
@@ -412,23 +408,24 @@ final class CertsCommand implements Runnable {
         @Mixin
         private Place place = new Place();
 
-        @Parameters(paramLabel = "NAME", arity = "0..*", description = "Machines or clients.")
+        @Parameters(paramLabel = "NAME", arity = "0..*", description = "Host or client names")
         private List<String> names = new ArrayList<>();
 
         @Option(
                 names = "--within",
                 paramLabel = "DAYS",
                 defaultValue = "30",
-                description = "Without names: renew what ends within so many days (default: ${DEFAULT-VALUE}).")
+                description = "Without NAME, renew certificates that expire within this many days"
+                        + " (default: ${DEFAULT-VALUE})")
         private int withinDays;
 
-        @Option(names = "--new-keys", description = "Make new keys too; otherwise only certificates change.")
+        @Option(names = "--new-keys", description = "Also generate new private keys")
         private boolean newKeys;
 
         @Option(
                 names = "--days",
                 paramLabel = "DAYS",
-                description = "How long it is valid from now (default: 730, the authority 3650).")
+                description = "Validity period in days from now (default: 730, or 3650 for the CA)")
         private @Nullable Integer days;
 
         private Renew(Terminal terminal) {
@@ -438,7 +435,7 @@ final class CertsCommand implements Runnable {
         @Override
         public Integer call() throws CredentialException, IOException {
             if (withinDays < 0) {
-                throw new CredentialException("--within " + withinDays + " is out of range; give 0 or more");
+                throw new CredentialException("invalid --within " + withinDays + ": expected 0 or more");
             }
             List<CertificateFolder.Entry> renewed = place.open(terminal)
                     .renew(
@@ -451,17 +448,17 @@ final class CertsCommand implements Runnable {
                 terminal.out().println("Renewed " + entry.file() + " until " + day(entry.notAfter()) + advice(entry));
             }
             if (renewed.isEmpty()) {
-                terminal.out().println("Nothing ends within " + withinDays + " days");
+                terminal.out().println("No certificate expires within " + withinDays + " days");
             }
             return CommandLine.ExitCode.OK;
         }
 
         private String advice(CertificateFolder.Entry entry) {
             return switch (entry.kind()) {
-                case AUTHORITY -> ": copy the new ca.pem to every machine and client";
+                case AUTHORITY -> ": copy the new ca.pem to every host and client";
                 case SERVER ->
                     newKeys ? ": copy it and server-key.pem to " + entry.name() : ": copy it to " + entry.name();
-                case CLIENT -> newKeys ? ": hand it and key.pem out" : ": hand it out";
+                case CLIENT -> newKeys ? ": give it and key.pem to the user" : ": give it to the user";
             };
         }
     }

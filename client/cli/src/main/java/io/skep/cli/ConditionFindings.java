@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The node conditions that the local daemon reports, as findings of {@code skep doctor}. */
+/** Turns the node conditions that the local daemon reports into {@code skep doctor} findings. */
 final class ConditionFindings {
     private static final String SUBJECT = "conditions";
     private static final String UNIX = "unix://";
@@ -63,12 +63,12 @@ final class ConditionFindings {
 
     private static List<Finding> findings(Map<?, ?> response) {
         List<Finding> findings = new ArrayList<>();
-        for (Map<?, ?> condition : WhyCommand.objects(response, "Conditions")) {
+        for (Map<?, ?> condition : JsonFields.objects(response, "Conditions")) {
             String node = condition.get("Node") instanceof String name ? "node " + name + ": " : "";
             String text =
-                    NodeCondition.text(WhyCommand.text(condition, "Message"), String.valueOf(condition.get("Fix")));
-            findings.add(Finding.warn(WhyCommand.text(condition, "Type").replace('_', ' '), node + text, ""));
+                    NodeCondition.text(JsonFields.text(condition, "Message"), String.valueOf(condition.get("Fix")));
+            findings.add(Finding.warn(JsonFields.text(condition, "Type").replace('_', ' '), node + text, ""));
         }
-        return findings.isEmpty() ? List.of(Finding.ok(SUBJECT, "the daemon reports none")) : findings;
+        return findings.isEmpty() ? List.of(Finding.ok(SUBJECT, "no node conditions reported")) : findings;
     }
 }

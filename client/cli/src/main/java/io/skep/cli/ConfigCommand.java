@@ -12,10 +12,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Unmatched;
 
-/** {@code skep config}: what skepd would be told. */
+/** {@code skep config}: inspects the configuration of skepd. */
 @Command(
         name = "config",
-        description = "Explains the configuration of skepd.",
+        description = "Inspect the configuration of skepd.",
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
 final class ConfigCommand implements Runnable {
@@ -33,15 +33,14 @@ final class ConfigCommand implements Runnable {
         spec.commandLine().usage(spec.commandLine().getOut());
     }
 
-    /** Prints the values in effect. */
+    /** Prints the effective configuration. */
     @Command(
             name = "explain",
             description = {
-                "Prints each value in effect and where it comes from: the default, the environment, the configuration file"
-                        + " or a flag.",
-                "Takes the flags of skepd, so: skep config explain --config-file FILE -H fd://"
+                "Show each effective setting and its source: default, environment, configuration file or flag.",
+                "Accepts the options of skepd. Example: skep config explain --config-file FILE -H fd://"
             },
-            customSynopsis = "skep config explain [FLAGS OF SKEPD]",
+            customSynopsis = "skep config explain [SKEPD_OPTIONS]",
             mixinStandardHelpOptions = true)
     private static final class Explain implements Runnable {
         private final Terminal terminal;
@@ -59,7 +58,7 @@ final class ConfigCommand implements Runnable {
             LoadedConfiguration loaded =
                     LoadedConfiguration.load(Arguments.parse(flags), Surroundings.ofThisProcess(false));
             out.println("configuration file: "
-                    + loaded.file().map(Object::toString).orElse("none, there is no file at the default place"));
+                    + loaded.file().map(Object::toString).orElse("none (the default file does not exist)"));
             out.print(loaded.explanation());
         }
     }

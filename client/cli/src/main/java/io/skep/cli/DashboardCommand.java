@@ -9,12 +9,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code skep dashboard}: the cluster as a page. */
+/** {@code skep dashboard}: serves the web dashboard. */
 @Command(
         name = "dashboard",
         description = {
-            "Shows and steers the cluster in a browser on this machine, until it is ended with Ctrl-C.",
-            "The page sees and does what you may with the docker command: it uses the same connection."
+            "Serve the web dashboard on localhost until you press Ctrl-C.",
+            "The dashboard uses the same connection and permissions as the docker CLI."
         },
         mixinStandardHelpOptions = true)
 final class DashboardCommand implements Callable<Integer> {
@@ -30,7 +30,7 @@ final class DashboardCommand implements Callable<Integer> {
             names = {"-p", "--port"},
             paramLabel = "PORT",
             defaultValue = "0",
-            description = "Port of this machine to listen on, for its own users only. Default: any free one.")
+            description = "Port to listen on, on localhost only (default: any free port)")
     private int port;
 
     DashboardCommand(Terminal terminal, InputStream keyboard) {
@@ -42,22 +42,22 @@ final class DashboardCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         if (port < 0 || port > PORT_MAX) {
             throw new EngineApi.RefusedException(
-                    "--port is a number from 1 to " + PORT_MAX + ", or 0 for any free one");
+                    "invalid --port " + port + ": expected 1 to " + PORT_MAX + ", or 0 for any free port");
         }
-        // What is wrong with the way to the engine is better said here than in a browser.
+        // Report connection errors in the terminal rather than in the browser.
         engine.get("/version");
         try (DashboardServer server = start()) {
             terminal.out().println(server.newAddress());
             server.prepare();
             terminal.out()
-                    .println("Open this address in a browser on this machine. It works once: Enter prints another,"
-                            + " Ctrl-C ends the page.");
+                    .println("Open this URL in a browser on this host. It works once: press Enter for a new one,"
+                            + " or Ctrl-C to stop the dashboard.");
             for (int key = keyboard.read(); key >= 0; key = keyboard.read()) {
                 if (key == '\n') {
                     terminal.out().println(server.newAddress());
                 }
             }
-            // Nobody sits there, as in a service: it goes on until the process is ended.
+            // Standard input is closed, as in a systemd service: run until the process is stopped.
             new CountDownLatch(1).await();
         }
         return 0;
@@ -67,8 +67,8 @@ final class DashboardCommand implements Callable<Integer> {
         try {
             return DashboardServer.start(port, engine::line);
         } catch (java.net.BindException e) {
-            throw new EngineApi.RefusedException("port " + port + " of this machine cannot be had (" + e.getMessage()
-                    + "): choose another with --port, or leave it out");
+            throw new EngineApi.RefusedException("failed to listen on port " + port + ": " + e.getMessage()
+                    + "; choose another with --port, or omit it");
         }
     }
 }

@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** A connection that a docker command keeps: its standard input and output are the engine's. */
+/** An API connection over the standard input and output of {@code docker system dial-stdio}. */
 final class DockerLine implements EngineLine {
     private final Process docker;
 

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Looks at a machine as a board for Skep. Needs no daemon and changes nothing. */
+/** Checks that a host meets Skep's requirements. Read-only; needs no running daemon. */
 final class Doctor {
     private static final List<Feature> NEEDED = List.of(
             new Feature("overlay", "CONFIG_OVERLAY_FS"),
@@ -67,7 +67,7 @@ final class Doctor {
         this.isInstalled = isInstalled;
     }
 
-    /** What containers need of the kernel. */
+    /** Checks the kernel features that containers need. */
     List<Finding> kernel() {
         KernelFeatures kernel = new KernelFeatures(root);
         Optional<String> tooOld = KernelVersion.problem(kernel.release());
@@ -80,54 +80,55 @@ final class Doctor {
         if (!missing.isEmpty() && kernel.isReplaced()) {
             return List.of(Finding.fail(
                     KERNEL,
-                    "the modules of the running kernel " + kernel.release() + " are gone",
-                    "restart the machine"));
+                    "the modules of the running kernel " + kernel.release() + " are no longer installed",
+                    "reboot the host"));
         }
         if (!kernel.isKnown()) {
             return List.of(Finding.warn(
                     KERNEL,
-                    "nothing here tells what " + kernel.release() + " can do",
-                    "see that it has " + names(required)));
+                    "failed to determine the features of kernel " + kernel.release(),
+                    "check that it has " + names(required)));
         }
         if (!missing.isEmpty()) {
             return List.of(Finding.fail(
                     KERNEL,
-                    kernel.release() + " has no " + names(missing),
-                    "install the package with its further modules (Ubuntu on a Raspberry Pi: linux-modules-extra-raspi),"
+                    kernel.release() + " is missing " + names(missing),
+                    "install the extra modules package (Ubuntu on a Raspberry Pi: linux-modules-extra-raspi),"
                             + " or a kernel that has them"));
         }
         Finding good = Finding.ok(KERNEL, kernel.release() + " has " + names(NEEDED) + " and its NAT modules");
         return kernel.missing(ENCRYPTION).isEmpty()
-                ? List.of(good, Finding.ok("encryption", "the kernel has ESP"))
+                ? List.of(good, Finding.ok("encryption", "the kernel supports IPsec ESP"))
                 : List.of(
                         good,
                         Finding.warn(
                                 "encryption",
-                                "the kernel has no ESP, so tasks in encrypted networks run on other nodes",
-                                "install its modules esp4 and gcm if you want them here"));
+                                "the kernel does not support IPsec ESP,"
+                                        + " so tasks on encrypted networks run on other nodes",
+                                "install the esp4 and gcm modules to run them here"));
     }
 
     private static String names(List<Feature> features) {
         return features.stream().map(Feature::module).collect(Collectors.joining(", "));
     }
 
-    /** What a board with a gigabyte or less can do without; nothing for larger ones. */
+    /** Suggests memory savings for a host with 1 GiB or less. */
     List<Finding> smallBoard(long memoryBytes) {
         if (memoryBytes > SMALL_BOARD_BYTES) {
             return List.of();
         }
         List<String> savings = new ArrayList<>();
         if (configuration.engine().wanted()) {
-            savings.add("if it only manages, \"engine\": \"none\" saves containerd (36 MiB)");
+            savings.add("on a manager that runs no tasks, \"engine\": \"none\" saves the 36 MiB of containerd");
         }
-        savings.add("as a worker it needs 10 MiB less than as a manager");
+        savings.add("a worker needs 10 MiB less than a manager");
         if (isInstalled.test("dockerd")) {
-            savings.add(
-                    "a Docker Engine that runs beside it takes 110 MiB: systemctl disable --now docker.socket docker.service");
+            savings.add("a Docker Engine on the same host uses 110 MiB:"
+                    + " systemctl disable --now docker.socket docker.service");
         }
         return List.of(Finding.warn(
-                "small board",
-                "of its " + (memoryBytes >> 20) + " MiB skepd needs about 70 for itself",
+                "low memory",
+                "skepd needs about 70 of this host's " + (memoryBytes >> 20) + " MiB",
                 String.join("; ", savings)));
     }
 
@@ -140,27 +141,27 @@ final class Doctor {
                 ? List.of(KernelFeatures.text(second).strip().split(" ")).contains(MEMORY)
                 : Files.exists(groups.resolve(MEMORY));
         if (counted) {
-            return Finding.ok(MEMORY, "limits of containers hold, by cgroup version " + (isSecond ? "2" : "1"));
+            return Finding.ok(MEMORY, "container memory limits are enforced (cgroup v" + (isSecond ? "2" : "1") + ")");
         }
         if (!isSecond && !Files.exists(groups.resolve("cpu"))) {
             return Finding.fail(
                     MEMORY,
-                    "there are no control groups at " + groups,
-                    "mount them, as systemd does: mount -t cgroup2 none /sys/fs/cgroup");
+                    "no cgroup file system is mounted at " + groups,
+                    "run mount -t cgroup2 none /sys/fs/cgroup");
         }
         String place = Stream.of("boot/firmware/cmdline.txt", "boot/cmdline.txt")
                 .map(root::resolve)
                 .filter(Files::exists)
                 .findFirst()
-                .map(file -> "to the one line of " + file)
-                .orElse("to the kernel's command line");
+                .map(file -> "to the single line in " + file)
+                .orElse("to the kernel command line");
         return Finding.warn(
                 MEMORY,
-                "the kernel does not count what containers use, so their limits do not hold",
-                "add cgroup_enable=memory cgroup_memory=1 " + place + " and restart the machine");
+                "the memory cgroup is disabled, so container memory limits are not enforced",
+                "add cgroup_enable=memory cgroup_memory=1 " + place + " and reboot");
     }
 
-    /** The programs that the engine starts. */
+    /** Checks the binaries that the engine runs. */
     List<Finding> programs() {
         List<Finding> findings = new ArrayList<>();
         Configuration.Engine engine = configuration.engine();
@@ -168,11 +169,11 @@ final class Doctor {
             String socket = engine.containerd().replaceFirst("^unix://", "");
             findings.add(
                     Files.exists(Path.of(socket))
-                            ? Finding.ok("containerd", "at " + socket)
+                            ? Finding.ok("containerd", "socket " + socket)
                             : Finding.fail(
                                     "containerd",
-                                    "there is none at " + socket,
-                                    "start it, or take the key containerd out of the configuration"));
+                                    "socket " + socket + " not found",
+                                    "start containerd, or remove \"containerd\" from the configuration"));
         } else {
             findings.add(program("containerd", List.of("containerd"), "containerd"));
         }
@@ -190,7 +191,8 @@ final class Doctor {
     /** Whether {@code docker run --init} works. */
     static Finding init(String path) {
         return path.isEmpty()
-                ? Finding.warn("init", "no init is installed, so containers with --init fail", "apt install tini")
+                ? Finding.warn(
+                        "init", "no init binary is installed, so containers with --init fail", "apt install tini")
                 : Finding.ok("init", path);
     }
 
@@ -246,22 +248,24 @@ final class Doctor {
                 }
             });
         }
-        return taken.isEmpty() ? List.of(Finding.ok("ports", String.join(", ", ports) + " are free or Skep's")) : taken;
+        return taken.isEmpty()
+                ? List.of(Finding.ok("ports", String.join(", ", ports) + " are free or used by Skep"))
+                : taken;
     }
 
     private static Finding taken(String port, String owner) {
         if (owner.isEmpty()) {
-            return Finding.fail("ports", port + " is taken", "run this as root to see by whom");
+            return Finding.fail("ports", port + " is in use", "run as root to see the process");
         }
         return Finding.fail(
                 "ports",
-                port + " is taken by " + owner,
+                port + " is in use by " + owner,
                 owner.startsWith("dockerd ")
-                        ? "take that Docker Engine out of its swarm (docker swarm leave)"
-                        : "stop it");
+                        ? "remove that Docker Engine from its swarm (docker swarm leave)"
+                        : "stop that process");
     }
 
-    /** What the way to other machines carries at once. */
+    /** Checks the MTU of the default route's interface. */
     Finding mtu() {
         String device = KernelFeatures.text(root.resolve("proc/net/route"))
                 .lines()
@@ -276,21 +280,21 @@ final class Doctor {
                                 root.resolve("sys/class/net").resolve(device).resolve("mtu"))
                         .strip();
         if (mtu.isEmpty()) {
-            return Finding.ok("mtu", "there is no default route over IPv4 whose MTU could be too small");
+            return Finding.ok("mtu", "no IPv4 default route to check");
         }
         return Integer.parseInt(mtu) >= USUAL_MTU
-                ? Finding.ok("mtu", device + " has " + mtu)
+                ? Finding.ok("mtu", device + " has MTU " + mtu)
                 : Finding.warn(
                         "mtu",
-                        device + " has " + mtu + ", and Docker Engines take " + USUAL_MTU + " for granted",
-                        "make networks that they share with -o com.docker.network.driver.mtu=" + mtu);
+                        device + " has MTU " + mtu + ", but Docker Engine nodes assume " + USUAL_MTU,
+                        "create networks that they use with -o com.docker.network.driver.mtu=" + mtu);
     }
 
     /** The certificates of the API. */
     List<Finding> certificates(Instant now) {
         Configuration.Tls tls = configuration.tls();
         if (tls.mode() == TlsMode.OFF) {
-            return List.of(Finding.ok(CERTIFICATES, "none are configured"));
+            return List.of(Finding.ok(CERTIFICATES, "TLS is not configured"));
         }
         try {
             TlsMaterial material = TlsMaterial.load(
@@ -299,8 +303,8 @@ final class Doctor {
             if (now.isBefore(own.getNotBefore().toInstant())) {
                 return List.of(Finding.fail(
                         CERTIFICATES,
-                        tls.certificate() + " is valid from "
-                                + own.getNotBefore().toInstant() + " on, and here it is " + now,
+                        tls.certificate() + " is not valid before "
+                                + own.getNotBefore().toInstant() + "; the current time is " + now,
                         "set the clock"));
             }
             List<Finding> findings = new ArrayList<>();
@@ -312,7 +316,7 @@ final class Doctor {
             }
             material.roots()
                     .forEach(authority -> ExpiryWarnings.current(
-                                    Map.of("the authority in " + tls.caCertificates(), authority), now)
+                                    Map.of("the CA certificate in " + tls.caCertificates(), authority), now)
                             .forEach(warning -> findings.add(Finding.warn(CERTIFICATES, warning, ""))));
             return findings.isEmpty()
                     ? List.of(Finding.ok(
@@ -321,16 +325,15 @@ final class Doctor {
         } catch (CredentialException e) {
             return List.of(
                     e.getCause() instanceof java.nio.file.AccessDeniedException
-                            ? Finding.warn(
-                                    CERTIFICATES, String.valueOf(e.getMessage()), "run this as root to check them")
+                            ? Finding.warn(CERTIFICATES, String.valueOf(e.getMessage()), "run as root to check them")
                             : Finding.fail(
                                     CERTIFICATES,
                                     String.valueOf(e.getMessage()),
-                                    "skep certs makes them, see docs/certificates.md"));
+                                    "create them with skep certs, see docs/certificates.md"));
         }
     }
 
-    /** The room for images and for the state of the cluster. */
+    /** Checks the free disk space for images and cluster state. */
     Finding disk() {
         Path folder = configuration.dataRoot().toAbsolutePath();
         while (!Files.exists(folder) && folder.getParent() != null) {
@@ -341,8 +344,8 @@ final class Doctor {
     }
 
     Finding disk(long freeBytes) {
-        String what = "%,d MB are free for %s".formatted(freeBytes / 1_000_000, configuration.dataRoot());
-        String wayOut = "docker system prune removes what nobody uses; data-root names another place";
+        String what = "%,d MB free for %s".formatted(freeBytes / 1_000_000, configuration.dataRoot());
+        String wayOut = "remove unused data with docker system prune, or move data-root to a larger disk";
         if (freeBytes < DISK_NEEDED_BYTES) {
             return Finding.fail("disk", "only " + what, wayOut);
         }

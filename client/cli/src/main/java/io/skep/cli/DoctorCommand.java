@@ -18,17 +18,17 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Unmatched;
 
-/** {@code skep doctor}: whether this machine is fit for Skep. */
+/** {@code skep doctor}: checks that this host meets Skep's requirements and suggests fixes. */
 @Command(
         name = "doctor",
         description = {
-            "Checks that this host meets Skep's requirements, and suggests fixes: kernel, memory limits, programs, clock,"
-                    + " ports, firewall, MTU, certificates, disk, Java and node conditions.",
-            "Needs no running skepd. Without root it cannot see who has a port, nor files of others. Ends with 1 when"
-                    + " something keeps Skep from running.",
-            "Takes the flags of skepd, so: skep doctor --config-file FILE"
+            "Check that this host meets Skep's requirements, and suggest fixes.",
+            "Checks the kernel, memory limits, binaries, clock, ports, firewall, MTU, certificates, disk, Java and node"
+                    + " conditions. skepd need not be running. Without root, it cannot see other users' processes and"
+                    + " files. Exits with 1 if a problem prevents Skep from running.",
+            "Accepts the options of skepd. Example: skep doctor --config-file FILE"
         },
-        customSynopsis = "skep doctor [FLAGS OF SKEPD]",
+        customSynopsis = "skep doctor [SKEPD_OPTIONS]",
         mixinStandardHelpOptions = true)
 final class DoctorCommand implements Callable<Integer> {
     private final Terminal terminal;
@@ -78,10 +78,10 @@ final class DoctorCommand implements Callable<Integer> {
 
     static Finding clock(boolean synchronised) {
         return synchronised
-                ? Finding.ok("time", "the clock is synchronised")
+                ? Finding.ok("time", "the clock is synchronized")
                 : Finding.warn(
                         "time",
-                        "nothing sets the clock, and certificates count on it",
+                        "the clock is not synchronized, and certificate validation depends on it",
                         "apt install systemd-timesyncd, then timedatectl set-ntp true");
     }
 
@@ -94,6 +94,8 @@ final class DoctorCommand implements Callable<Integer> {
         return program == null || Files.exists(program.resolve("aot.flags"))
                 ? Finding.ok("java", what)
                 : Finding.warn(
-                        "java", what + ", without a cache for faster starts", "run bin/lib/train in Skep's folder");
+                        "java",
+                        what + ", without the AOT cache for faster startup",
+                        "run bin/lib/train in Skep's installation directory");
     }
 }

@@ -27,11 +27,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The API of the engine that the docker command speaks with.
+ * A client for the API of the daemon that the docker CLI is configured to use.
  *
- * <p>That command knows the ways to engines: its contexts, {@code DOCKER_HOST}, certificates, ssh. So it makes the
- * connection here too, by {@code docker system dial-stdio}, and whoever set it up for a cluster has nothing to set up
- * for this.
+ * <p>The connection is made by {@code docker system dial-stdio}, so contexts, {@code DOCKER_HOST}, TLS and ssh work as
+ * they do for docker and need no extra setup.
  */
 final class EngineApi {
     private static final JsonStream JSON =
@@ -41,13 +40,13 @@ final class EngineApi {
     @Option(
             names = {"-H", "--host"},
             paramLabel = "HOST",
-            description = "Engine to ask, as for docker (default: the one that docker would use).")
+            description = "Daemon socket to connect to (default: the one that docker uses)")
     private @Nullable String host;
 
     @Option(
             names = {"-c", "--context"},
             paramLabel = "CONTEXT",
-            description = "Context of the docker command to use.")
+            description = "Docker context to use")
     private @Nullable String context;
 
     /** For a command that takes the engine from its options. */
@@ -57,7 +56,7 @@ final class EngineApi {
         this.host = host;
     }
 
-    /** The engine refused, or cannot be reached; the message is for the user. */
+    /** Signals that the daemon rejected a request or is unreachable. The message is shown to the user. */
     static final class RefusedException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -106,7 +105,7 @@ final class EngineApi {
             http.finish();
             FullHttpResponse response = http.readInbound();
             if (response == null) {
-                throw new RefusedException("the engine ended the connection before it answered");
+                throw new RefusedException("the daemon closed the connection without a response");
             }
             int status = response.status().code();
             Object body = body(response, status);
@@ -116,10 +115,10 @@ final class EngineApi {
             if (body instanceof Map<?, ?> refusal && refusal.get("message") instanceof String message) {
                 throw new RefusedException(
                         status == 404 && message.equals("page not found")
-                                ? "the engine does not know this question: it is no Skep, or an older one"
+                                ? "the daemon does not support this request: it is not Skep, or an older version"
                                 : message);
             }
-            throw new RefusedException("the engine answers with status " + status);
+            throw new RefusedException("the daemon responded with status " + status);
         } finally {
             http.finishAndReleaseAll();
         }
@@ -129,13 +128,13 @@ final class EngineApi {
         try {
             return JsonTree.read(ByteBufUtil.getBytes(response.content()));
         } catch (IOException e) {
-            throw new RefusedException("the engine answers with status " + status + " and what is no JSON");
+            throw new RefusedException("the daemon responded with status " + status + " and invalid JSON");
         } finally {
             response.release();
         }
     }
 
-    /** Sends what is to be sent and takes in all that comes until the other side ends. */
+    /** Writes the request and reads the response until the connection closes. */
     private void exchange(EmbeddedChannel http) throws IOException {
         Process docker = dial();
         try (OutputStream to = docker.getOutputStream();
@@ -167,14 +166,14 @@ final class EngineApi {
             }
             if (!answered) {
                 String message = complaint.join();
-                throw new RefusedException(message.isEmpty() ? "the engine did not answer" : message);
+                throw new RefusedException(message.isEmpty() ? "no response from the daemon" : message);
             }
         } finally {
             docker.destroy();
         }
     }
 
-    /** Makes a connection for whoever speaks the API himself. */
+    /** Opens a raw connection to the API. */
     EngineLine line() throws RefusedException {
         return new DockerLine(dial());
     }
@@ -191,8 +190,8 @@ final class EngineApi {
         try {
             return new ProcessBuilder(command).start();
         } catch (IOException e) {
-            throw new RefusedException("the docker command is needed to reach the engine, and cannot be started ("
-                    + e.getMessage() + "): install it, or link Skep's packaging/docker to /usr/bin/docker");
+            throw new RefusedException("failed to run the docker CLI, which is required to connect to the daemon;"
+                    + " install it, or link Skep's packaging/docker to /usr/bin/docker");
         }
     }
 }

@@ -2,43 +2,58 @@ package io.skep.cli;
 
 import io.skep.certs.CredentialException;
 import io.skep.daemon.config.ConfigurationException;
+import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.Map;
 import java.util.Objects;
 import picocli.CommandLine;
 
-/** How failures are told: one line for what a user can act on, the whole trace for what is our own mistake. */
+/**
+ * Prints the errors of {@code skep}, one line each and without gRPC prefixes or Java class names. The stack trace of an
+ * internal error is printed only if {@value #DEBUG_VARIABLE} is set.
+ */
 final class Failures {
-    private Failures() {}
+    private static final String DEBUG_VARIABLE = "SKEP_DEBUG";
 
-    /** Wrong options or arguments. */
-    static int misused(CommandLine.ParameterException failure, String[] arguments) {
+    private final boolean debug;
+
+    Failures(Map<String, String> environment) {
+        this.debug = !environment.getOrDefault(DEBUG_VARIABLE, "").isEmpty();
+    }
+
+    /** Reports invalid options or arguments. */
+    int misused(CommandLine.ParameterException failure, String[] arguments) {
         CommandLine command = failure.getCommandLine();
-        command.getErr()
-                .println("skep: " + oneLine(String.valueOf(failure.getMessage())) + "; see: "
-                        + command.getCommandSpec().qualifiedName() + " --help");
+        print(
+                command.getErr(),
+                failure.getMessage() + "; see: " + command.getCommandSpec().qualifiedName() + " --help");
         return CommandLine.ExitCode.USAGE;
     }
 
-    /** A command that could not do its work. */
-    static int failed(Exception failure, CommandLine command, CommandLine.ParseResult parsed) {
+    /** Reports a failed command. */
+    int failed(Exception failure, CommandLine command, CommandLine.ParseResult parsed) {
+        PrintWriter err = command.getErr();
         switch (failure) {
-            case CredentialException e -> command.getErr().println("skep: " + oneLine(String.valueOf(e.getMessage())));
-            case EngineApi.RefusedException e ->
-                command.getErr().println("skep: " + oneLine(String.valueOf(e.getMessage())));
+            case CredentialException e -> print(err, String.valueOf(e.getMessage()));
             case ConfigurationException e -> {
-                command.getErr().println("skep: " + e.getMessage());
+                err.println("skep: " + e.getMessage());
                 return e.isUsage() ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
             }
-            case IOException e -> command.getErr().println("skep: " + describe(e));
-            case UncheckedIOException e ->
-                command.getErr().println("skep: " + describe(Objects.requireNonNull(e.getCause())));
+            case IOException e -> print(err, describe(e));
+            case UncheckedIOException e -> print(err, describe(Objects.requireNonNull(e.getCause())));
             default -> {
-                command.getErr().println("skep: a mistake in skep itself; please report it with these lines:");
-                failure.printStackTrace(command.getErr());
+                if (debug) {
+                    print(err, "internal error; please report it with this output:");
+                    failure.printStackTrace(err);
+                } else {
+                    print(err, "internal error; run the command with " + DEBUG_VARIABLE + "=1 and report the output");
+                }
             }
         }
         return CommandLine.ExitCode.SOFTWARE;
@@ -47,14 +62,15 @@ final class Failures {
     private static String describe(IOException failure) {
         return switch (failure) {
             case NoSuchFileException e -> e.getFile() + " does not exist";
+            case FileAlreadyExistsException e -> e.getFile() + " already exists";
             case AccessDeniedException e ->
-                e.getFile() + " may not be read or written by this user; run it as the owner, or choose another folder";
+                e.getFile() + ": permission denied; run as its owner, or choose another directory";
             case FileSystemException e when e.getReason() != null -> e.getFile() + ": " + e.getReason();
-            default -> oneLine(String.valueOf(failure.getMessage()));
+            default -> Objects.requireNonNullElse(failure.getMessage(), "input/output error");
         };
     }
 
-    private static String oneLine(String text) {
-        return text.replaceAll("\\s*[\r\n]+\\s*", " ");
+    private static void print(PrintWriter err, String message) {
+        err.println("skep: " + UserErrorText.clean(message).replaceAll("\\s*[\r\n]+\\s*", " "));
     }
 }

@@ -1,31 +1,31 @@
 package io.skep.cli;
 
 /**
- * One thing that {@code skep doctor} looked at.
+ * The result of one {@code skep doctor} check.
  *
- * @param wayOut empty when there is nothing to do
+ * @param wayOut the suggested fix; empty if there is none
  */
 record Finding(Level level, String subject, String what, String wayOut) {
-    /** How bad it is. */
+    /** The severity of a finding. */
     enum Level {
-        /** As it should be. */
+        /** No problem. */
         OK,
-        /** Skep runs, but without something or not for long. */
+        /** Skep runs, but lacks a feature or may fail later. */
         WARN,
-        /** It keeps Skep from running. */
+        /** Skep cannot run. */
         FAIL
     }
 
-    static Finding ok(String subject, String what) {
-        return new Finding(Level.OK, subject, what, "");
+    static Finding ok(String subject, String message) {
+        return new Finding(Level.OK, subject, message, "");
     }
 
-    static Finding warn(String subject, String what, String wayOut) {
-        return new Finding(Level.WARN, subject, what, wayOut);
+    static Finding warn(String subject, String message, String fix) {
+        return new Finding(Level.WARN, subject, message, fix);
     }
 
-    static Finding fail(String subject, String what, String wayOut) {
-        return new Finding(Level.FAIL, subject, what, wayOut);
+    static Finding fail(String subject, String message, String fix) {
+        return new Finding(Level.FAIL, subject, message, fix);
     }
 
     @Override

@@ -55,7 +55,7 @@ final class FirewallFindings {
         try {
             filters = read(host);
         } catch (IOException e) {
-            return List.of(Finding.warn(FIREWALL, "failed to read the rules of this host", "run this as root"));
+            return List.of(Finding.warn(FIREWALL, "failed to read this host's firewall rules", "run as root"));
         }
         List<Port> api = new ArrayList<>();
         for (Host listener : listeners) {
@@ -65,9 +65,9 @@ final class FirewallFindings {
         }
         List<Finding> findings = new ArrayList<>();
         addBlocked(findings, filters, api, "remote clients cannot reach the API");
-        addBlocked(findings, filters, SWARM_PORTS, "other nodes of a swarm cannot reach this one");
+        addBlocked(findings, filters, SWARM_PORTS, "other swarm nodes cannot reach this one");
         return findings.isEmpty()
-                ? List.of(Finding.ok(FIREWALL, "no rule of this host blocks Skep's ports"))
+                ? List.of(Finding.ok(FIREWALL, "no firewall rule on this host blocks Skep's ports"))
                 : findings;
     }
 
@@ -121,9 +121,9 @@ final class FirewallFindings {
             return List.of();
         }
         List<Finding> findings = new ArrayList<>();
-        for (Map<?, ?> path : WhyCommand.objects(answer, "Paths")) {
+        for (Map<?, ?> path : JsonFields.objects(answer, "Paths")) {
             findings.add(Finding.fail(
-                    PATHS, WhyCommand.text(path, "Message"), String.join(COMMAND, WhyCommand.texts(path, "Fix"))));
+                    PATHS, JsonFields.text(path, "Message"), String.join(COMMAND, JsonFields.texts(path, "Fix"))));
         }
         return findings.isEmpty() ? List.of(Finding.ok(PATHS, "no path to another node is blocked")) : findings;
     }

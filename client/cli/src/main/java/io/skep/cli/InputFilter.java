@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * One input chain of a host firewall, reduced to what decides about a new IPv4 connection from another host. A rule
- * that depends on anything else, such as the client's address, may match; a port counts as blocked only if no such rule
- * can let it in.
+ * An input chain of a host firewall, reduced to the rules that decide on a new IPv4 connection from another host. A
+ * rule that depends on anything else, such as the source address, may match. A port counts as blocked only if no such
+ * rule can accept it.
  *
  * @param chains all chains of its table, by name
  */
@@ -36,7 +36,7 @@ record InputFilter(String chain, boolean dropsByPolicy, Map<String, List<Rule>> 
         }
     }
 
-    /** What a rule does with a packet. */
+    /** The action of a rule. */
     enum Verdict {
         ACCEPT,
         DROP,
@@ -45,7 +45,11 @@ record InputFilter(String chain, boolean dropsByPolicy, Map<String, List<Rule>> 
         GOTO
     }
 
-    /** @param target the chain of a jump or goto */
+    /**
+     * A firewall rule.
+     *
+     * @param target the chain of a jump or goto
+     */
     record Rule(Function<Port, Match> match, Verdict verdict, String target) {}
 
     boolean blocks(Port port) {

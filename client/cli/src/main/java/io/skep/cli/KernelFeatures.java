@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
 /**
- * What the running kernel can do, or could once it loads a module: from the lists of its modules and from the
- * configuration that it was built with, as a machine may have only one of these.
+ * Detects the built-in and loadable features of the running kernel. It reads both the module lists and the build
+ * configuration, because a host may have only one of them.
  */
 final class KernelFeatures {
     private static final int CONFIGURATION_BYTES_MAX = 4 << 20;
@@ -24,7 +24,7 @@ final class KernelFeatures {
     private final Set<String> modules;
     private final Set<String> builtIn;
 
-    /** A module, and the option of the kernel that builds it in. */
+    /** A kernel module and the configuration option that builds it in. */
     record Feature(String module, String option) {}
 
     /**

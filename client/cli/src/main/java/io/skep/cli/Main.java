@@ -7,12 +7,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * The entry point of {@code skep}. Exit codes: 0 done, 1 it could not be done or a check found something, 2 it was
- * called in a wrong way. Errors are one line on standard error.
+ * The entry point of {@code skep}. Exit codes: 0 for success, 1 for a failure or a failed check, 2 for invalid usage.
+ * Errors are printed as one line on standard error.
  */
 @Command(
         name = "skep",
-        description = "What the docker command does not do for a Skep cluster.",
+        description = "Manage a Skep cluster. For services, stacks, nodes and containers, use the docker CLI.",
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true,
         versionProvider = Main.Version.class)
@@ -37,6 +37,7 @@ public final class Main implements Runnable {
 
     static CommandLine commandLine(Terminal raw) {
         Terminal terminal = raw.escaping();
+        Failures failures = new Failures(raw.environment());
         return new CommandLine(new Main())
                 .addSubcommand(AccessCommand.commandLine(terminal))
                 .addSubcommand(CertsCommand.commandLine(terminal))
@@ -46,17 +47,17 @@ public final class Main implements Runnable {
                 .addSubcommand(RegistryCommand.commandLine(terminal))
                 .addSubcommand(new WhyCommand(terminal))
                 .addSubcommand(new DashboardCommand(terminal, System.in))
-                .addSubcommand("up", ofScript("Makes a whole cluster on this machine and says how to use it."))
-                .addSubcommand("down", ofScript("Removes that cluster and all its data."))
+                .addSubcommand("up", ofScript("Start a local multi-node cluster on this host."))
+                .addSubcommand("down", ofScript("Remove the local cluster and all its data."))
                 // Only help texts go here, which picocli colours with escape sequences.
                 .setOut(raw.out())
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
-                .setParameterExceptionHandler(Failures::misused)
-                .setExecutionExceptionHandler(Failures::failed);
+                .setParameterExceptionHandler(failures::misused)
+                .setExecutionExceptionHandler(failures::failed);
     }
 
-    /** What bin/skep does before it becomes this program, and what is here for the help alone. */
+    /** A subcommand that bin/skep implements; it is registered here only for the help. */
     private static CommandLine ofScript(String description) {
         CommandSpec command = CommandSpec.create();
         command.usageMessage().description(description);
@@ -69,7 +70,7 @@ public final class Main implements Runnable {
         spec.commandLine().usage(out);
     }
 
-    /** The version that the build wrote into the jar. */
+    /** Provides the version from the jar's manifest. */
     static final class Version implements CommandLine.IVersionProvider {
         @Override
         public String[] getVersion() {

@@ -14,10 +14,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code skep net}: what a node has of networks. */
+/** {@code skep net}: checks a node's networking and rotates network keys. */
 @Command(
         name = "net",
-        description = "Looks at the networks of a node, and renews the keys of those of the cluster.",
+        description = "Check a node's networking and rotate network encryption keys.",
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
 final class NetCommand implements Runnable {
@@ -37,16 +37,14 @@ final class NetCommand implements Runnable {
         spec.commandLine().usage(spec.commandLine().getOut());
     }
 
-    /** Names each difference between a host and what Skep says of it. */
+    /** Reports differences between a node's actual and desired network state. */
     @Command(
             name = "check",
             description = {
-                "Compares what a node really has (bridges, links between nodes, addresses, routes, rules of nftables,"
-                        + " answers of name servers) with what its containers, the managers and the other nodes say, and"
-                        + " names each difference and the way out.",
-                "Also probes the ports and tunnels to the other nodes, and prints the firewall rules for those that are"
-                        + " blocked.",
-                "Ends with 0 when there is none, else with 1."
+                "Compare a node's actual network state with the desired state, and suggest fixes.",
+                "Checks bridges, VXLAN links, addresses, routes, nftables rules and DNS responses. Also probes"
+                        + " the ports and tunnels to other nodes, and prints firewall rules for those that are blocked.",
+                "Exits with 1 if it finds a problem."
             },
             mixinStandardHelpOptions = true)
     private static final class Check implements Callable<Integer> {
@@ -59,9 +57,7 @@ final class NetCommand implements Runnable {
                 names = "--wait",
                 paramLabel = "SECONDS",
                 defaultValue = "10",
-                description =
-                        "What changes differs for a moment: look again until nothing differs, for so long at most."
-                                + " Default: 10.")
+                description = "Maximum time to wait for transient differences to clear (default: ${DEFAULT-VALUE})")
         private int waitSeconds;
 
         Check(Terminal terminal) {
@@ -74,14 +70,14 @@ final class NetCommand implements Runnable {
         }
     }
 
-    /** Lets the cluster's networks have a new key. */
+    /** Rotates the gossip and IPsec encryption keys. */
     @Command(
             name = "rotate-keys",
             description = {
-                "Replaces the oldest of the three keys with which nodes tell each other of networks, and of the three for"
-                        + " encrypted networks. Connections go on. Managers do that every 12 hours by themselves.",
-                "After the loss of a node, remove it from the cluster and do this three times, a minute apart: then no"
-                        + " key that it knew is in use."
+                "Rotate the gossip and IPsec encryption keys.",
+                "Replaces the oldest of the three keys of each kind without interrupting connections. Managers do this"
+                        + " automatically every 12 hours. If a node is lost or stolen, remove it from the cluster"
+                        + " and run this command three times, one minute apart, to retire every key that it knew."
             },
             mixinStandardHelpOptions = true)
     private static final class RotateKeys implements Callable<Integer> {
@@ -97,21 +93,21 @@ final class NetCommand implements Runnable {
 
     /** Returns how the command ends. */
     static int print(Map<?, ?> answer, PrintWriter out) {
-        List<Map<?, ?>> differences = WhyCommand.objects(answer, "Differences");
-        List<Map<?, ?>> paths = WhyCommand.objects(answer, "Paths");
+        List<Map<?, ?>> differences = JsonFields.objects(answer, "Differences");
+        List<Map<?, ?>> paths = JsonFields.objects(answer, "Paths");
         if (differences.isEmpty() && paths.isEmpty()) {
-            out.println("The networks of this node are as they should be.");
+            out.println("No network problems found on this node.");
             return CommandLine.ExitCode.OK;
         }
         for (Map<?, ?> each : differences) {
-            out.println(WhyCommand.text(each, "Where") + ": " + WhyCommand.text(each, "What"));
-            out.println("  > " + WhyCommand.text(each, "WayOut"));
+            out.println(JsonFields.text(each, "Where") + ": " + JsonFields.text(each, "What"));
+            out.println("  > " + JsonFields.text(each, "WayOut"));
         }
         // One firewall usually blocks the paths to all nodes.
         Map<List<String>, List<String>> byFix = new LinkedHashMap<>();
         for (Map<?, ?> path : paths) {
-            byFix.computeIfAbsent(WhyCommand.texts(path, "Fix"), _ -> new ArrayList<>())
-                    .add(WhyCommand.text(path, "Message"));
+            byFix.computeIfAbsent(JsonFields.texts(path, "Fix"), _ -> new ArrayList<>())
+                    .add(JsonFields.text(path, "Message"));
         }
         byFix.forEach((fix, messages) -> {
             messages.forEach(message -> out.println("data path: " + message));

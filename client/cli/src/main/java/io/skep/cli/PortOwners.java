@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Who has which port of this machine, from the files of {@code /proc}. Without root only the user's own are named. */
+/**
+ * Finds the process that listens on a port, using {@code /proc}. Without root, only the current user's processes can be
+ * identified.
+ */
 final class PortOwners {
     private static final String LISTENS = "0A";
     private static final String UNCONNECTED = "07";
@@ -20,9 +23,9 @@ final class PortOwners {
     private final boolean skepRuns;
 
     /**
-     * Who has a port.
+     * The process that listens on a port.
      *
-     * @param name of the program, empty when this user cannot see it or it is the kernel itself
+     * @param name empty if this user cannot see the process, or if the kernel owns the socket
      */
     record Owner(String name, boolean isSkep) {}
 
@@ -42,7 +45,7 @@ final class PortOwners {
         for (Path process : processes()) {
             if (holds(process, "socket:[" + socket + "]")) {
                 String name = KernelFeatures.text(process.resolve("comm")).strip();
-                return Optional.of(new Owner(name + " (process " + process.getFileName() + ")", isSkep(process)));
+                return Optional.of(new Owner(name + " (pid " + process.getFileName() + ")", isSkep(process)));
             }
         }
         return Optional.of(new Owner("", skepRuns));

@@ -14,12 +14,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code skep registry}: the cluster's own registry of images. */
+/** {@code skep registry}: manages the cluster's built-in image registry. */
 @Command(
         name = "registry",
         description = {
-            "Keeps images in the cluster. With \"skep registry up\" there is a registry at localhost:5000 on each node,",
-            "and each manager has all that is in it."
+            "Manage the built-in image registry.",
+            "After \"skep registry up\", every node serves it at localhost:5000 and"
+                    + " every manager stores all its images."
         },
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
@@ -45,7 +46,7 @@ final class RegistryCommand implements Runnable {
         spec.commandLine().usage(spec.commandLine().getOut());
     }
 
-    @Command(name = "up", description = "Opens the registry, or changes how it is.", mixinStandardHelpOptions = true)
+    @Command(name = "up", description = "Enable the registry, or change its settings.", mixinStandardHelpOptions = true)
     private static final class Up implements Callable<Integer> {
         private final Terminal terminal;
 
@@ -56,20 +57,20 @@ final class RegistryCommand implements Runnable {
                 names = "--port",
                 paramLabel = "PORT",
                 defaultValue = "5000",
-                description = "Port of localhost on each node (default: ${DEFAULT-VALUE}).")
+                description = "Port on localhost of every node (default: ${DEFAULT-VALUE})")
         private int port;
 
         @Option(
                 names = "--keep",
                 paramLabel = "DAYS",
                 defaultValue = "0",
-                description = "Removes images that were pushed longer ago and that no service uses (default: never).")
+                description = "Remove images that no service uses this many days after their push (default: never)")
         private int keepDays;
 
         @Option(
                 names = "--pull-through",
                 paramLabel = "REGISTRY",
-                description = "Keeps copies of images from there, such as docker.io; may be repeated.")
+                description = "Act as a pull-through cache for this registry, such as docker.io (repeatable)")
         private List<String> upstreams = new ArrayList<>();
 
         private Up(Terminal terminal) {
@@ -81,12 +82,12 @@ final class RegistryCommand implements Runnable {
             var _ = engine.post(
                     PATH, Map.of("Enabled", true, "Port", port, "KeepDays", keepDays, "PullThrough", upstreams));
             String name = "localhost:" + port + "/app:1";
-            terminal.out().println("The cluster has a registry. On any manager:");
+            terminal.out().println("The registry is enabled. To use it, run on any manager:");
             terminal.out().println("  docker build -t " + name + " . && docker push " + name);
             terminal.out().println("  docker service create " + name);
             for (String upstream : upstreams) {
                 terminal.out()
-                        .println("Images of " + upstream + " are at localhost:" + port + "/"
+                        .println("Images from " + upstream + " are available as localhost:" + port + "/"
                                 + upstream.toLowerCase(Locale.ROOT).replace(':', '_') + "/NAME");
             }
             return CommandLine.ExitCode.OK;
@@ -95,7 +96,7 @@ final class RegistryCommand implements Runnable {
 
     @Command(
             name = "down",
-            description = "Closes the registry. Its images stay for the next \"skep registry up\"; --all removes them.",
+            description = "Disable the registry. Its images are kept unless you pass --all.",
             mixinStandardHelpOptions = true)
     private static final class Down implements Callable<Integer> {
         private final Terminal terminal;
@@ -103,7 +104,7 @@ final class RegistryCommand implements Runnable {
         @Mixin
         private EngineApi engine = new EngineApi();
 
-        @Option(names = "--all", description = "Removes its images too.")
+        @Option(names = "--all", description = "Also remove all images")
         private boolean all;
 
         private Down(Terminal terminal) {
@@ -113,14 +114,14 @@ final class RegistryCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             var _ = engine.post(PATH, Map.of("Enabled", false, "RemoveImages", all));
-            terminal.out().println("The registry is closed" + (all ? ", and its images are removed." : "."));
+            terminal.out().println("The registry is disabled" + (all ? " and its images are removed." : "."));
             return CommandLine.ExitCode.OK;
         }
     }
 
     @Command(
             name = "ls",
-            description = "Lists the images, and how many managers have each.",
+            description = "List images and the number of managers that store each.",
             mixinStandardHelpOptions = true)
     private static final class ListImages implements Callable<Integer> {
         private final Terminal terminal;
@@ -135,29 +136,29 @@ final class RegistryCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             Map<?, ?> registry = engine.get(PATH);
-            List<Map<?, ?>> images = WhyCommand.objects(registry, "Images");
-            String managers = WhyCommand.text(registry, "Managers");
+            List<Map<?, ?>> images = JsonFields.objects(registry, "Images");
+            String managers = JsonFields.text(registry, "Managers");
             terminal.out()
                     .println(
                             Boolean.TRUE.equals(registry.get("Enabled"))
-                                    ? "localhost:" + WhyCommand.text(registry, "Port") + " on each node"
-                                    : "The registry is closed: skep registry up");
+                                    ? "localhost:" + JsonFields.text(registry, "Port") + " on every node"
+                                    : "The registry is disabled; enable it with: skep registry up");
             int width = images.stream()
-                    .mapToInt(each -> WhyCommand.text(each, "Name").length())
+                    .mapToInt(each -> JsonFields.text(each, "Name").length())
                     .max()
                     .orElse(0);
             String row = "%-" + Math.max(width, 20) + "s  %-12s  %-9s  %-20s  %s";
             terminal.out().println(row.formatted("IMAGE", "DIGEST", "SIZE", "PUSHED", "COPIES"));
             for (Map<?, ?> image : images) {
-                long bytes = Long.parseLong(WhyCommand.text(image, "Size"));
-                String digest = WhyCommand.text(image, "Digest").replace("sha256:", "");
+                long bytes = Long.parseLong(JsonFields.text(image, "Size"));
+                String digest = JsonFields.text(image, "Digest").replace("sha256:", "");
                 terminal.out()
                         .println(row.formatted(
-                                WhyCommand.text(image, "Name"),
+                                JsonFields.text(image, "Name"),
                                 digest.substring(0, Math.min(12, digest.length())),
                                 String.format(Locale.ROOT, "%.1f MB", (double) bytes / MEGABYTE),
-                                WhyCommand.text(image, "Pushed").replaceAll("\\..*Z$", "Z"),
-                                WhyCommand.text(image, "Copies") + " of " + managers));
+                                JsonFields.text(image, "Pushed").replaceAll("\\..*Z$", "Z"),
+                                JsonFields.text(image, "Copies") + " of " + managers));
             }
             return CommandLine.ExitCode.OK;
         }
@@ -165,7 +166,7 @@ final class RegistryCommand implements Runnable {
 
     @Command(
             name = "rm",
-            description = "Removes images: app:1, or app@sha256:… with all its tags.",
+            description = "Remove images by tag (app:1), or by digest with all their tags (app@sha256:…).",
             mixinStandardHelpOptions = true)
     private static final class Remove implements Callable<Integer> {
         private final Terminal terminal;
@@ -173,7 +174,7 @@ final class RegistryCommand implements Runnable {
         @Mixin
         private EngineApi engine = new EngineApi();
 
-        @Parameters(arity = "1..*", paramLabel = "IMAGE", description = "As \"skep registry ls\" names it.")
+        @Parameters(arity = "1..*", paramLabel = "IMAGE", description = "Image name, as shown by \"skep registry ls\"")
         private List<String> names = List.of();
 
         private Remove(Terminal terminal) {

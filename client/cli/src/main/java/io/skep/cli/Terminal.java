@@ -8,13 +8,13 @@ import java.time.InstantSource;
 import java.util.Map;
 
 /**
- * What surrounds a command: its streams, environment and clock.
+ * The streams, environment and clock of a command.
  *
- * @param secrets asks the user without echo
+ * @param secrets prompts the user without echo
  */
 record Terminal(
         PrintWriter out, PrintWriter err, Map<String, String> environment, InstantSource clock, SecretPrompt secrets) {
-    /** Asks a person for a secret. */
+    /** Prompts the user for a secret. */
     @FunctionalInterface
     interface SecretPrompt {
         /**
@@ -44,17 +44,17 @@ record Terminal(
                 secrets);
     }
 
-    // Whether there is a console object where nobody sits has changed twice: not before JDK 22, not since JDK 25.
+    // Without a terminal, System.console() is null before JDK 22 and again since JDK 25.
     @SuppressWarnings("SystemConsoleNull")
     private static char[] askConsole(String question) throws CredentialException {
         Console console = System.console();
         if (console == null || !console.isTerminal()) {
-            throw new CredentialException("a passphrase is needed, and there is no terminal to ask at;"
-                    + " give --passphrase-file FILE or set SKEP_CA_PASSPHRASE");
+            throw new CredentialException("a passphrase is required, but there is no terminal to prompt on;"
+                    + " use --passphrase-file FILE or set SKEP_CA_PASSPHRASE");
         }
         char[] answer = console.readPassword("%s: ", question);
         if (answer == null) {
-            throw new CredentialException("no passphrase was given");
+            throw new CredentialException("no passphrase entered");
         }
         return answer;
     }

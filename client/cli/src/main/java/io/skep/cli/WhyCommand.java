@@ -1,6 +1,10 @@
 package io.skep.cli;
 
-import io.skep.common.ControlCharacters;
+import static io.skep.cli.JsonFields.objects;
+import static io.skep.cli.JsonFields.printable;
+import static io.skep.cli.JsonFields.text;
+import static io.skep.cli.JsonFields.texts;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
@@ -8,18 +12,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep why}: why something of the cluster is as it is. */
+/** {@code skep why}: explains the state of a service, task or node. */
 @Command(
         name = "why",
         description = {
-            "Explains why tasks wait, moved, were restarted or refused, and what helps.",
-            "Ask for a service, a task (web.2, or its id) or a node. Any manager answers."
+            "Explain why tasks are pending, were moved, restarted or rejected, and suggest fixes.",
+            "Works with any manager."
         },
         mixinStandardHelpOptions = true)
 final class WhyCommand implements Callable<Integer> {
@@ -32,10 +35,10 @@ final class WhyCommand implements Callable<Integer> {
             names = "--type",
             paramLabel = "TYPE",
             defaultValue = "",
-            description = "service, task or node, where one name means several things.")
+            description = "Object type, if NAME is ambiguous: service, task or node")
     private String type = "";
 
-    @Parameters(paramLabel = "NAME", description = "Name or id of a service, a task or a node.")
+    @Parameters(paramLabel = "NAME", description = "Name or ID of a service, task (such as web.2) or node")
     private String name = "";
 
     WhyCommand(Terminal terminal) {
@@ -86,26 +89,5 @@ final class WhyCommand implements Callable<Integer> {
         return names.isEmpty()
                 ? more.intValue() + (more.intValue() == 1 ? " node" : " nodes")
                 : names + " and " + more.intValue() + " more";
-    }
-
-    static String text(Map<?, ?> object, String key) {
-        return printable(object.get(key));
-    }
-
-    static List<String> texts(Map<?, ?> object, String key) {
-        return object.get(key) instanceof List<?> list
-                ? list.stream().map(WhyCommand::printable).toList()
-                : List.of();
-    }
-
-    static List<Map<?, ?>> objects(Map<?, ?> object, String key) {
-        return object.get(key) instanceof List<?> list
-                ? list.stream().<Map<?, ?>>map(element -> (Map<?, ?>) element).toList()
-                : List.of();
-    }
-
-    /** What a task wrote as its error must not steer the terminal. */
-    private static String printable(@Nullable Object value) {
-        return ControlCharacters.escape(String.valueOf(value).replaceAll("\\s+", " "));
     }
 }

@@ -1,4 +1,4 @@
-/** The command line {@code skep}: what the docker CLI does not do. */
+/** The {@code skep} command line tool, for the features that the docker CLI does not cover. */
 @NullMarked
 package io.skep.cli;
 

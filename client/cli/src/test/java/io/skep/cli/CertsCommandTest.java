@@ -67,13 +67,13 @@ class CertsCommandTest {
                 Files.writeString(temporary.resolve("hosts"), "# boards\npi-1 10.0.0.11\npi-2 10.0.0.12 pi-2.lan\n");
 
         assertThat(certs("init")).isZero();
-        assertThat(out.toString()).contains("Made the authority", "not encrypted", "Next: skep certs server");
+        assertThat(out.toString()).contains("Created the CA", "not encrypted", "Next: skep certs server");
         assertThat(certs("server", "nas", "--address", "nas.lan,10.0.0.9", "--address", "fd00::9"))
                 .isZero();
         assertThat(certs("fleet", hosts.toString())).isZero();
         assertThat(out.toString().lines()).hasSize(2);
         assertThat(certs("fleet", hosts.toString())).isZero();
-        assertThat(out.toString()).isEqualTo("2 of 2 machines had their certificates already" + System.lineSeparator());
+        assertThat(out.toString()).isEqualTo("2 of 2 hosts already had certificates" + System.lineSeparator());
         assertThat(certs("client", "alice")).isZero();
         assertThat(out.toString())
                 .contains("source " + folder().resolve("clients/alice/env.sh"))
@@ -99,7 +99,7 @@ class CertsCommandTest {
         certs("server", "nas", "--address", "10.0.0.9", "--days", "40");
         certs("client", "alice");
         assertThat(certs("renew")).isZero();
-        assertThat(out.toString()).isEqualTo("Nothing ends within 30 days" + System.lineSeparator());
+        assertThat(out.toString()).isEqualTo("No certificate expires within 30 days" + System.lineSeparator());
 
         now = Instant.parse("2026-04-05T12:00:00Z");
         assertThat(certs("renew")).isZero();
@@ -107,9 +107,9 @@ class CertsCommandTest {
                 .isEqualTo("Renewed " + folder().resolve("machines/nas/server-cert.pem")
                         + " until 2028-04-04: copy it to nas" + System.lineSeparator());
         assertThat(certs("renew", "alice", "ca", "--days", "7")).isZero();
-        assertThat(out.toString()).contains("until 2026-04-12: copy the new ca.pem to every machine and client");
+        assertThat(out.toString()).contains("until 2026-04-12: copy the new ca.pem to every host and client");
         assertThat(certs("renew", "alice", "--new-keys")).isZero();
-        assertThat(out.toString()).contains("cert.pem until 2026-04-12: hand it and key.pem out");
+        assertThat(out.toString()).contains("cert.pem until 2026-04-12: give it and key.pem to the user");
 
         now = Instant.parse("2026-05-01T12:00:00Z");
         assertThat(certs("show")).isZero();
@@ -124,50 +124,52 @@ class CertsCommandTest {
         assertThat(out.toString()).contains("encrypted with your passphrase");
         assertThat(folder().resolve("ca-key.pem")).content().startsWith("-----BEGIN ENCRYPTED PRIVATE KEY-----");
 
-        assertFails(certs("client", "alice", "--host", "10.0.0.1"), "nobody answers: Passphrase of " + folder());
+        assertFails(certs("client", "alice", "--host", "10.0.0.1"), "nobody answers: Passphrase for " + folder());
         answers.add("secret");
         assertThat(certs("client", "alice", "--host", "10.0.0.1")).isZero();
         Path file = Files.writeString(temporary.resolve("passphrase"), "\uFEFFsecret\r\n");
         assertThat(certs("client", "bob", "--host", "10.0.0.1", "--passphrase-file", file.toString()))
                 .isZero();
         environment.put("SKEP_CA_PASSPHRASE", "wrong");
-        assertFails(certs("client", "carol", "--host", "10.0.0.1"), "the passphrase is wrong");
+        assertFails(certs("client", "carol", "--host", "10.0.0.1"), "wrong passphrase");
         environment.put("SKEP_CA_PASSPHRASE", "");
-        assertFails(certs("client", "carol", "--host", "10.0.0.1"), "holds an empty passphrase");
+        assertFails(certs("client", "carol", "--host", "10.0.0.1"), "it must not be empty");
         assertFails(
                 certs("client", "carol", "--host", "10.0.0.1", "--passphrase-file", "/nowhere"),
-                "the passphrase file /nowhere does not exist");
+                "passphrase file /nowhere does not exist");
     }
 
     @Test
     void whereNobodySitsTheOtherWaysAreNamed() {
         assertThatThrownBy(() -> Terminal.system().secrets().ask("Passphrase"))
                 .isInstanceOf(CredentialException.class)
-                .hasMessageContaining("give --passphrase-file FILE or set SKEP_CA_PASSPHRASE");
+                .hasMessageContaining("use --passphrase-file FILE or set SKEP_CA_PASSPHRASE");
     }
 
     @Test
     void aMistypedPassphraseMakesNothing() {
         answers.addAll(List.of("secret", "secrte"));
 
-        assertFails(certs("init", "--passphrase"), "the two passphrases differ");
+        assertFails(certs("init", "--passphrase"), "the passphrases do not match");
         assertThat(folder()).doesNotExist();
     }
 
     @Test
     void failuresAreOneLineAndSayTheWayOut() {
-        assertFails(certs("show"), "make one with: skep certs init");
+        assertFails(certs("show"), "create one with \"skep certs init\"");
         certs("init");
-        assertFails(certs("init"), "ca.pem exists already");
+        assertFails(certs("init"), "ca.pem already exists");
         assertFails(certs("server", "nas"), "--address");
-        assertFails(certs("server", "nas", "--address", "10.0.0.300"), "\"10.0.0.300\" cannot stand in a certificate");
-        assertFails(certs("server", "../nas", "--address", "10.0.0.1"), "\"../nas\" is no name");
-        assertFails(certs("server", "nas", "--address", "a", "--days", "0"), "--days 0 is out of range");
-        assertFails(certs("server", "nas", "--address", "a", "--port", "99999"), "--port 99999 is no port");
+        assertFails(certs("server", "nas", "--address", "10.0.0.300"), "invalid address \"10.0.0.300\"");
+        assertFails(certs("server", "../nas", "--address", "10.0.0.1"), "invalid name \"../nas\"");
+        assertFails(certs("server", "nas", "--address", "a", "--days", "0"), "invalid --days 0: expected 1 to");
+        assertFails(
+                certs("server", "nas", "--address", "a", "--port", "99999"),
+                "invalid --port 99999: expected 1 to 65535");
         assertFails(certs("server", "nas", "--address", "a", "--days", "x"), "see: skep certs server --help");
         assertFails(certs("fleet", "/nowhere"), "/nowhere does not exist");
         assertFails(certs("renew", "nobody"), "see: skep certs show");
-        assertFails(certs("renew", "--within", "-1"), "--within -1 is out of range");
+        assertFails(certs("renew", "--within", "-1"), "invalid --within -1: expected 0 or more");
         assertFails(certs("rewen"), "see: skep certs --help");
     }
 
@@ -178,8 +180,8 @@ class CertsCommandTest {
         assertThat(certs("init", "--nonsense")).isEqualTo(2);
         assertThat(skep("--help")).isEqualTo(0);
         assertThat(out.toString())
-                .containsPattern("up +Makes a whole cluster on this machine")
-                .containsPattern("down +Removes");
+                .containsPattern("up +Start a local multi-node cluster")
+                .containsPattern("down +Remove the local cluster");
         assertThat(skep("--version")).isEqualTo(0);
         assertThat(skep("certs")).isEqualTo(0);
         assertThat(out.toString()).contains("init", "server", "client", "fleet", "show", "renew");

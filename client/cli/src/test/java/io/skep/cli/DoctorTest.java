@@ -44,7 +44,7 @@ class DoctorTest {
                 """);
         assertThat(doctor().kernel()).singleElement().satisfies(finding -> {
             assertThat(finding.level()).isEqualTo(Level.FAIL);
-            assertThat(finding.what()).isEqualTo("6.12.0-rpi has no vxlan, nft_numgen");
+            assertThat(finding.what()).isEqualTo("6.12.0-rpi is missing vxlan, nft_numgen");
         });
         write(
                 "lib/modules/6.12.0-rpi/modules.builtin",
@@ -93,7 +93,7 @@ class DoctorTest {
         assertThat(doctor().kernel())
                 .singleElement()
                 .extracting(Finding::wayOut)
-                .isEqualTo("restart the machine");
+                .isEqualTo("reboot the host");
     }
 
     @Test
@@ -113,13 +113,13 @@ class DoctorTest {
     void aPortIsTakenByWhoListensUnlessThatIsSkep() throws IOException {
         assertThat(doctor().ports()).extracting(Finding::level).containsExactly(Level.OK);
         write("proc/net/tcp6", SOCKETS + socket("0949", "0A", 77) + socket("1F0A", "01", 78));
-        assertThat(doctor().ports()).extracting(Finding::what).containsExactly("tcp/2377 is taken");
+        assertThat(doctor().ports()).extracting(Finding::what).containsExactly("tcp/2377 is in use");
         write("proc/812/comm", "dockerd\n");
         Files.createDirectories(root.resolve("proc/812/fd"));
         Files.createSymbolicLink(root.resolve("proc/812/fd/9"), Path.of("socket:[77]"));
         assertThat(doctor().ports())
                 .extracting(Finding::what)
-                .containsExactly("tcp/2377 is taken by dockerd (process 812)");
+                .containsExactly("tcp/2377 is in use by dockerd (pid 812)");
         write("proc/812/cmdline", "java\0-cp\0x.jar\0io.skep.daemon.Main\0");
         assertThat(doctor().ports()).extracting(Finding::level).containsExactly(Level.OK);
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the doctor reads from real firewalls, each in a network namespace of its own. */
+/** Tests the firewall checks against real firewalls, each in its own network namespace. */
 @Timeout(120)
 final class FirewallFindingsTest {
     @TempDir

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Our certificates in a stock dockerd, used by the stock docker command. */
+/** Tests the generated certificates with a real dockerd and docker CLI. */
 @Tag("component")
 class StockDockerTest {
     private static final long START_LIMIT_SECONDS = 60;

@@ -35,8 +35,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 
 /**
- * A terminal between a browser and the engine. The engine's API turns a connection into raw bytes for this, which no
- * browser can ask for; so the browser opens a WebSocket at the same path, and its messages are those bytes.
+ * Bridges a terminal between a browser and the daemon. The Docker API hijacks the connection for a raw byte stream,
+ * which a browser cannot request, so the browser opens a WebSocket at the same path and its messages carry the bytes.
  */
 final class BrowserFrames {
     private static final Pattern TERMINALS =
@@ -86,7 +86,7 @@ final class BrowserFrames {
     void join(HttpRequest request, EngineCalls.Answer answer) throws IOException {
         accept(String.valueOf(request.headers().get(HttpHeaderNames.SEC_WEBSOCKET_KEY)));
         if (answer.head().status().code() != 101) {
-            close(REFUSED, body(answer));
+            close(REFUSED, answer.errorBody());
             return;
         }
         engine.complete(answer.line().output());
@@ -97,14 +97,6 @@ final class BrowserFrames {
             }
         }
         close(1000, "");
-    }
-
-    private static String body(EngineCalls.Answer answer) throws IOException {
-        StringBuilder text = new StringBuilder();
-        for (Object part = answer.next(); part instanceof HttpContent content; part = answer.next()) {
-            text.append(content.content().toString(StandardCharsets.UTF_8));
-        }
-        return text.toString();
     }
 
     private void accept(String key) throws IOException {
@@ -157,7 +149,7 @@ final class BrowserFrames {
             switch (frame) {
                 case PingWebSocketFrame ping ->
                     send(new PongWebSocketFrame(ping.content().retain()));
-                case CloseWebSocketFrame _ -> throw new IOException("the browser closed it");
+                case CloseWebSocketFrame _ -> throw new IOException("the browser closed the WebSocket");
                 case PongWebSocketFrame _ -> {}
                 default -> type(ByteBufUtil.getBytes(frame.content()));
             }
@@ -171,7 +163,7 @@ final class BrowserFrames {
             line.write(typed);
             line.flush();
         } catch (CancellationException e) {
-            throw new IOException("there is no terminal", e);
+            throw new IOException("the terminal was not opened", e);
         }
     }
 

@@ -11,10 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server of the page, on loopback: static files, and the engine's API for them. It knows nothing of clusters, and
- * decides only who may ask ({@link Guard}); what may be done, the engine decides on the person whose connection it is.
+ * The dashboard's HTTP server on loopback, which serves static files and proxies the Docker API. It has no cluster
+ * logic and only authenticates the browser ({@link Guard}). The daemon authorizes each request as the user who started
+ * the dashboard.
  *
- * <p>At {@value #VISITS_MAX} connections the next ones wait.
+ * <p>At most {@value #VISITS_MAX} connections are served at a time; further ones wait.
  */
 public final class DashboardServer implements AutoCloseable {
     private static final int VISITS_MAX = 64;
@@ -68,7 +69,7 @@ public final class DashboardServer implements AutoCloseable {
                 });
             }
         } catch (IOException e) {
-            LOG.debug("the page has no port any more: {}", e.getMessage());
+            LOG.debug("dashboard: stopped accepting connections: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

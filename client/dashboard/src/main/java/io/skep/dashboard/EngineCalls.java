@@ -6,12 +6,15 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -19,12 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the engine. Each connection costs a process, so {@value #IDLE_MAX} that have done their work are kept for the
- * next question; what changes something gets a new one, as it must not be asked twice when the old one has just ended.
+ * Sends requests to the daemon over a connection pool. Each connection costs a process, so up to {@value #IDLE_MAX}
+ * idle ones are reused for GET requests. Other requests get a new connection, because they must not be retried if an
+ * idle one turns out to be closed.
  */
 final class EngineCalls implements AutoCloseable {
     static final int IDLE_MAX = 4;
 
+    private static final int ERROR_BYTES_MAX = 1 << 20;
     private static final Logger LOG = LoggerFactory.getLogger(EngineCalls.class);
 
     private final EngineLine.Dialer dialer;
@@ -35,7 +40,7 @@ final class EngineCalls implements AutoCloseable {
         this.dialer = dialer;
     }
 
-    /** The engine did not answer; the message is for the user. */
+    /** Signals that the daemon did not respond. The message is shown to the user. */
     static final class UnreachableException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -78,7 +83,7 @@ final class EngineCalls implements AutoCloseable {
                 try {
                     keep(dialer.dial());
                 } catch (IOException e) {
-                    LOG.debug("no connection before it is needed: {}", e.getMessage());
+                    LOG.debug("dashboard: failed to open an idle connection to the daemon: {}", e.getMessage());
                 }
             });
         }
@@ -109,7 +114,7 @@ final class EngineCalls implements AutoCloseable {
         idle.clear();
     }
 
-    /** What the engine says to one question, while it comes. Used by one thread, but anyone may close it. */
+    /** A streaming response from the daemon. Read by one thread; any thread may close it. */
     final class Answer implements AutoCloseable {
         private final EngineLine line;
         private final EmbeddedChannel http = new EmbeddedChannel(new HttpClientCodec());
@@ -142,12 +147,12 @@ final class EngineCalls implements AutoCloseable {
 
         private String complaint() {
             String complaint = line.complaint();
-            return complaint.isEmpty() ? "the engine did not answer" : complaint;
+            return complaint.isEmpty() ? "no response from the daemon" : complaint;
         }
 
         HttpResponse head() {
             if (head == null) {
-                throw new IllegalStateException("nothing was asked");
+                throw new IllegalStateException("no request was sent");
             }
             return head;
         }
@@ -175,7 +180,17 @@ final class EngineCalls implements AutoCloseable {
             return part;
         }
 
-        /** The line is for the next question now: who closes this answer from now on does not close that one. */
+        /** Reads the body of an error response for display, truncated after {@value #ERROR_BYTES_MAX} bytes. */
+        String errorBody() throws IOException {
+            ByteArrayOutputStream body = new ByteArrayOutputStream();
+            while (body.size() < ERROR_BYTES_MAX && next() instanceof HttpContent part) {
+                body.writeBytes(ByteBufUtil.getBytes(part.content()));
+                part.release();
+            }
+            return UserErrorText.clean(body.toString(StandardCharsets.UTF_8));
+        }
+
+        /** Returns the connection to the pool; closing this response no longer closes it. */
         private synchronized void leave() {
             keep(line);
             kept = true;

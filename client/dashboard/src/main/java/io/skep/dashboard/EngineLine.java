@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/** One connection to the engine's API, as bytes. */
+/** A raw connection to the daemon's API. */
 public interface EngineLine extends AutoCloseable {
-    /** Makes connections; the page's user is who the engine sees. */
+    /** Opens connections to the daemon with the credentials of the dashboard's user. */
     @FunctionalInterface
     interface Dialer {
         EngineLine dial() throws IOException;

@@ -16,12 +16,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who gets anything: the browser that was sent here with a token, and pages of this server in it.
+ * Authenticates dashboard requests. Only the browser that redeemed the one-time token is accepted, and only from this
+ * server's own pages.
  *
- * <p>The port is open to every user of the machine, and to every site that the browser visits. So a request needs the
- * right {@code Host} (a name that another site made for 127.0.0.1 is none), must not come from another origin, and
- * needs a cookie under a path that nobody can guess. The path matters: browsers send cookies to all ports of a host, so
- * one for {@code /} would reach a server of another user as soon as the browser visits that.
+ * <p>Every local user, and every site that the browser visits, can reach the port. So a request needs the correct
+ * {@code Host} header (against DNS rebinding), must not be cross-origin, and needs a cookie scoped to an unguessable
+ * path. The path matters because browsers send cookies to all ports of a host: a cookie for {@code /} would leak to
+ * another user's server as soon as the browser visits it.
  */
 final class Guard {
     private static final String COOKIE = "skep";
@@ -46,19 +47,19 @@ final class Guard {
         this.cookie = secret();
     }
 
-    /** What a request is entitled to. */
+    /** The decision on a request. */
     sealed interface Verdict {}
 
-    /** Nothing, and not even why, unless the person at the browser may have made a mistake. */
+    /** The request is denied. A reason is given only if the legitimate user may have made a mistake. */
     record Nothing(int status, String text) implements Verdict {}
 
-    /** The session: the token was right, and has had its use. */
+    /** The token was valid and is now used up: start the session. */
     record Session(String folder, String cookie) implements Verdict {}
 
-    /** A file of the page. */
+    /** Serve a static file. */
     record File(String name) implements Verdict {}
 
-    /** An answer of the engine. */
+    /** Proxy the request to the daemon. */
     record Api(String uri) implements Verdict {}
 
     private String secret() {
@@ -98,8 +99,8 @@ final class Guard {
                     ? new Session(folder, COOKIE + "=" + cookie + "; Path=" + folder + "; HttpOnly; SameSite=Strict")
                     : new Nothing(
                             403,
-                            "This address has been used, or is an old one. Press Enter where skep dashboard"
-                                    + " runs: it prints a new one.\n");
+                            "This URL has already been used or is out of date. Press Enter in the terminal that"
+                                    + " runs skep dashboard to get a new one.\n");
         }
         if (!isOwn(headers, "http://" + named.getFirst(), reads)
                 || !startsWith(uri, folder)

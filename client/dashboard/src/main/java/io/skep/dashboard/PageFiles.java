@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The files of the page, as they are in the program. */
+/** Loads the dashboard's static files from the class path. */
 final class PageFiles {
     private static final Pattern NAME = Pattern.compile("[a-z][a-z-]*\\.(html|css|js|svg)");
     private static final Map<String, String> TYPES = Map.of(

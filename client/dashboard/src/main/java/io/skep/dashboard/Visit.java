@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection of a browser. A thread of its own reads it, so that what an answer costs ends as soon as the browser
- * no longer wants it; {@link #run} answers, one request after the other.
+ * Serves one browser connection. {@link #run} handles its requests in order. A separate thread reads the connection, so
+ * that a streaming response is cancelled as soon as the browser disconnects.
  */
 final class Visit implements Runnable {
     static final int BODY_BYTES_MAX = 4 << 20;
@@ -82,12 +82,12 @@ final class Visit implements Runnable {
             }
             browser.shutdownOutput();
         } catch (IOException e) {
-            LOG.debug("a browser's connection ended: {}", e.getMessage());
+            LOG.debug("dashboard: browser connection closed: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
             leave();
-            // Who types where no terminal came about would wait for it for ever.
+            // Unblocks input that waits for a terminal that was never opened.
             frames.end();
             reader.interrupt();
         }
@@ -118,7 +118,7 @@ final class Visit implements Runnable {
                 }
             }
         } catch (IOException e) {
-            LOG.debug("a browser's connection broke: {}", e.getMessage());
+            LOG.debug("dashboard: failed to read from browser connection: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -130,7 +130,7 @@ final class Visit implements Runnable {
         }
     }
 
-    /** Waits for bytes, but not for long from one who gets nothing and asks nothing. */
+    /** Reads from the browser; times out only while no response is in progress. */
     private int receive(byte[] buffer) throws IOException {
         browser.setSoTimeout(SILENCE_MILLIS_MAX);
         while (true) {
@@ -148,7 +148,7 @@ final class Visit implements Runnable {
         try {
             browser.close();
         } catch (IOException e) {
-            LOG.debug("a browser's connection did not close: {}", e.getMessage());
+            LOG.debug("dashboard: failed to close browser connection: {}", e.getMessage());
         }
     }
 
@@ -246,6 +246,10 @@ final class Visit implements Runnable {
                 frames.join(request, answer);
                 return false;
             }
+            if (answer.head().status().code() >= 400) {
+                passError(answer);
+                return true;
+            }
             return pass(answer);
         } catch (EngineCalls.UnreachableException e) {
             send(text(502, String.valueOf(e.getMessage())));
@@ -266,6 +270,15 @@ final class Visit implements Runnable {
         }
         headers.set(HttpHeaderNames.CONTENT_LENGTH, request.content().readableBytes());
         return question;
+    }
+
+    private void passError(EngineCalls.Answer answer) throws IOException {
+        FullHttpResponse response = page(
+                answer.head().status().code(),
+                answer.head().headers().get(HttpHeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8"),
+                answer.errorBody().getBytes(StandardCharsets.UTF_8));
+        response.headers().set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DATA_POLICY);
+        send(response);
     }
 
     /** Passes an answer on as it comes, and as fast as the browser takes it. */

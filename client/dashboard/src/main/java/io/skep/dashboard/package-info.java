@@ -1,4 +1,4 @@
-/** The page of a cluster for a browser on this machine: its files, and the way to the API for them alone. */
+/** The web dashboard: its static files and a loopback server that proxies the Docker API for them. */
 @NullMarked
 package io.skep.dashboard;
 

@@ -107,7 +107,7 @@ class DashboardServerTest {
     void anAddressWorksOnceAndTheNextOneTakesItsPlace() throws IOException {
         assertThat(ask("GET " + address.getPath() + " HTTP/1.1", "Host: " + host))
                 .startsWith("HTTP/1.1 403")
-                .contains("has been used");
+                .contains("has already been used");
         String second = URI.create(server.newAddress()).getPath();
         String third = URI.create(server.newAddress()).getPath();
         assertThat(ask("GET " + second + " HTTP/1.1", "Host: " + host)).startsWith("HTTP/1.1 403");
@@ -245,6 +245,23 @@ class DashboardServerTest {
     }
 
     @Test
+    void removesRpcPrefixesAndJavaTextFromErrors() throws Exception {
+        engine.answers((head, from, to) -> FakeEngine.say(
+                to,
+                "500 Internal Server Error",
+                "{\"message\":\"rpc error: code = Unknown desc = java.io.IOException: disk full"
+                        + "\\n\\tat io.skep.Store.write(Store.java:7)\"}"));
+
+        assertThat(ask("GET " + folder + "api/v1.44/nodes HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
+                .startsWith("HTTP/1.1 500")
+                .contains("application/json", "sandbox")
+                .endsWith("\r\n\r\n{\"message\":\"disk full\"}");
+        Heard heard = new Heard();
+        terminal("exec/7/start", heard);
+        heard.awaits("<4000 {\"message\":\"disk full\"}>");
+    }
+
+    @Test
     void aTerminalIsAWebSocket() throws Exception {
         engine.answers((head, from, to) -> {
             to.write("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n$ "
@@ -282,7 +299,7 @@ class DashboardServerTest {
             Path threads = folder.resolve("threads-" + wanted + i);
             ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
                     .dumpThreads(threads.toString(), HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
-            if (Files.readString(threads).contains("BrowserFrames.type") == wanted
+            if (Files.readString(threads).contains(BrowserFrames.class.getSimpleName() + ".type") == wanted
                     || never.await(50, TimeUnit.MILLISECONDS)) {
                 return;
             }
@@ -335,7 +352,7 @@ class DashboardServerTest {
                 .join();
     }
 
-    /** What came from a terminal, and its end in angle brackets. */
+    /** Records terminal output, followed by the close status in angle brackets. */
     private static final class Heard implements WebSocket.Listener {
         private final BlockingQueue<String> parts = new LinkedBlockingQueue<>();
         private String text = "";

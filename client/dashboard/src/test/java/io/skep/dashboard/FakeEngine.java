@@ -14,9 +14,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** An engine that answers what a test says, at connections that it counts. */
+/** A fake daemon that sends scripted responses and counts its connections. */
 final class FakeEngine implements EngineLine.Dialer, AutoCloseable {
-    /** Answers one question, or more of what follows it on the connection. */
+    /** Responds to one request, and may go on using the connection. */
     @FunctionalInterface
     interface Script {
         void answer(String head, InputStream from, OutputStream to) throws IOException;

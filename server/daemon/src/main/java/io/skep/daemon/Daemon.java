@@ -42,15 +42,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The life of a daemon: its parts are started in order, it runs until it is told to stop, and the parts are closed in
- * the opposite order.
+ * The daemon's lifecycle: starts its components in order, runs until it is signalled, and closes them in reverse order.
  *
- * <p>Threads: the caller's, which starts and then waits; one for the chores of {@link #housekeeping}; one for each
- * signal that comes. The configuration is replaced as a whole at a reload; what cannot change while the daemon runs
- * keeps its value of the start.
+ * <p>Threads: the caller's, which starts the daemon and then waits; one for the background tasks of
+ * {@link #housekeeping}; and one per received signal. A reload replaces the configuration atomically; settings that are
+ * not reloadable keep their initial values.
  */
 final class Daemon {
-    /** What most do once a daemon is ready. Made here, where the AOT cache has it. */
+    /** The default ready callback. Declared here so that it is in the AOT cache. */
     static final Runnable NOTHING = () -> {};
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
@@ -77,7 +76,7 @@ final class Daemon {
     private String withoutExecutor = "";
     private volatile @Nullable ServerCertificates certificates;
 
-    /** Something that was started and has to be closed. */
+    /** A started component that must be closed. */
     private record Part(String name, AutoCloseable resource) {}
 
     /** @param reader reads the configuration anew, for a reload */
@@ -117,14 +116,14 @@ final class Daemon {
     }
 
     private void start() throws StartException {
-        atStart.file().ifPresent(file -> LOG.info("configuration read from {}", file));
+        atStart.file().ifPresent(file -> LOG.info("config: loaded {}", file));
         conditions.listen(Daemon::logConditions);
 
         DataFolder dataFolder = keep("data-root", DataFolder.open(configuration.dataRoot()));
         try {
             new FeatureLevelFile(configuration.dataRoot()).requireSupported();
         } catch (IOException e) {
-            throw new StartException("cannot use data-root " + configuration.dataRoot() + ": " + e.getMessage(), e);
+            throw new StartException("failed to use data-root " + configuration.dataRoot() + ": " + e.getMessage(), e);
         }
         repeat(DiskWatch.PERIOD, new DiskWatch(configuration.dataRoot(), conditions)::check);
         DataFolder.create(configuration.execRoot(), "rwx--x--x", "exec-root");
@@ -147,7 +146,7 @@ final class Daemon {
         NodeRunner node = new NodeRunner(nodeSettings(engine, clock));
         ApiServer server =
                 keep("API server", new ApiServer(engineInfo(dataFolder.engineId()), node, engine, auditCopy()));
-        // Closed first, so that callers here are still answered while leadership goes to another manager.
+        // Closed before the API server, so that requests are still served during the leadership transfer.
         keep("node", node);
         node.start();
         if (configuration.metricsAddress().isPresent()) {
@@ -163,7 +162,7 @@ final class Daemon {
         Signals.handle("HUP", () -> housekeeping.execute(this::reload));
     }
 
-    /** A manager of a large cluster would stand still in a full collection until the others elect a new leader. */
+    /** On the manager of a large cluster, a full collection would pause long enough to trigger an election. */
     private static boolean mayPause(@Nullable ClusterAccess cluster) {
         return cluster == null
                 || (cluster.local().tasks().size() <= PAUSE_TASKS_MAX
@@ -174,8 +173,8 @@ final class Daemon {
     private @Nullable Engine engine() throws StartException {
         Configuration.Engine wanted = configuration.engine();
         if (!wanted.wanted()) {
-            withoutExecutor = WITHOUT_EXECUTOR + "its engine is \"none\"";
-            LOG.info("this node runs no containers: its engine is \"none\"");
+            withoutExecutor = WITHOUT_EXECUTOR + "\"engine\" is set to \"none\"";
+            LOG.info("engine: disabled by the configuration; this node runs no containers");
             return null;
         }
         EngineSettings settings = new EngineSettings(
@@ -193,7 +192,7 @@ final class Daemon {
             return keep("engine", new Engine(settings, conditions));
         } catch (EngineException | IOException e) {
             withoutExecutor = WITHOUT_EXECUTOR + String.valueOf(e.getMessage()).replaceAll("[^ -~]", "?");
-            LOG.warn("this node runs no containers, as with engine \"none\": {}", e.getMessage());
+            LOG.warn("engine: failed to start, so this node runs no containers: {}", e.getMessage());
             return null;
         }
     }
@@ -235,7 +234,7 @@ final class Daemon {
             return null;
         }
         LanNames names = keep(
-                "names for the LAN",
+                "LAN DNS",
                 new LanNames(
                         lan.domain(),
                         lan.clients(),
@@ -293,13 +292,13 @@ final class Daemon {
             try {
                 chore.run();
             } catch (RuntimeException e) {
-                LOG.error("a chore failed; it is tried again in {}", period, e);
+                LOG.error("background task failed; retrying in {}", period, e);
             }
         };
         var _ = housekeeping.scheduleWithFixedDelay(guarded, 0, period.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Takes over what can change while the daemon runs; a mistake leaves all as it was. */
+    /** Applies the reloadable settings; an invalid configuration changes nothing. */
     private void reload() {
         try {
             LoadedConfiguration next = reader.get();
@@ -307,11 +306,11 @@ final class Daemon {
             StandardErrorLog.configure(configuration.log());
             List<String> later = atStart.changesThatNeedRestart(next);
             if (!later.isEmpty()) {
-                LOG.warn("reload: {} changed, which takes effect at the next start", String.join(", ", later));
+                LOG.warn("config: changes to {} take effect after a restart", String.join(", ", later));
             }
             LOG.info("configuration reloaded");
         } catch (ConfigurationException mistake) {
-            LOG.warn("configuration not reloaded, the old one stays in use: {}", mistake.getMessage());
+            LOG.warn("failed to reload configuration, keeping the current one: {}", mistake.getMessage());
         }
         ServerCertificates current = certificates;
         if (current != null) {
@@ -323,7 +322,7 @@ final class Daemon {
         try {
             stop.await();
         } catch (InterruptedException _) {
-            LOG.debug("interrupted, which means to stop");
+            LOG.debug("interrupted; stopping");
         }
     }
 
@@ -340,11 +339,11 @@ final class Daemon {
                 yield 0;
             }
             case TIMEOUT -> {
-                LOG.warn("not stopped within shutdown-timeout; ending at once");
+                LOG.warn("shutdown-timeout exceeded; forcing exit");
                 yield FORCED;
             }
             case INSISTED -> {
-                LOG.warn("second signal: ending at once");
+                LOG.warn("received a second signal; forcing exit");
                 yield FORCED;
             }
         };
@@ -357,7 +356,7 @@ final class Daemon {
             try {
                 part.resource().close();
             } catch (Exception e) {
-                LOG.error("{} could not be closed", part.name(), e);
+                LOG.error("failed to close {}", part.name(), e);
             }
         }
     }

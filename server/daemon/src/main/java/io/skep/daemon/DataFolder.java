@@ -22,8 +22,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The folder of a daemon's state, held so that no second daemon can use it. The hold is a lock of the operating system:
- * it ends with the process, however that ends.
+ * The daemon's data directory ({@code data-root}), locked against use by a second daemon. The lock is an operating
+ * system file lock, so it is released however the process exits.
  */
 final class DataFolder implements AutoCloseable {
     private static final String LOCK_FILE = "skepd.lock";
@@ -45,8 +45,8 @@ final class DataFolder implements AutoCloseable {
         Path lockPath = folder.resolve(LOCK_FILE);
         if (Files.notExists(lockPath) && DOCKERS.stream().allMatch(name -> Files.exists(folder.resolve(name)))) {
             throw new StartException(
-                    "data-root " + folder + " is that of a Docker Engine, and both would write their swarm"
-                            + " there; give skepd a folder of its own");
+                    "data-root " + folder + " belongs to a Docker Engine, whose swarm state skepd would overwrite;"
+                            + " use a separate directory");
         }
         FileChannel channel = null;
         try {
@@ -57,8 +57,8 @@ final class DataFolder implements AutoCloseable {
                 String holder = Files.readString(lockPath).strip();
                 channel.close();
                 throw new StartException("data-root " + folder + " is in use by another skepd"
-                        + (holder.isEmpty() ? "" : " (process " + holder + ")")
-                        + "; stop that one, or give this one a --data-root of its own");
+                        + (holder.isEmpty() ? "" : " (pid " + holder + ")")
+                        + "; stop it, or use a different --data-root");
             }
             channel.truncate(0);
             String pid = ProcessHandle.current().pid() + "\n";
@@ -66,7 +66,7 @@ final class DataFolder implements AutoCloseable {
             return new DataFolder(folder, channel);
         } catch (IOException e) {
             closeQuietly(channel);
-            throw new StartException("data-root " + folder + " cannot be used: " + reason(e), e);
+            throw new StartException("failed to open data-root " + folder + ": " + reason(e), e);
         }
     }
 
@@ -85,7 +85,7 @@ final class DataFolder implements AutoCloseable {
                 Files.setPosixFilePermissions(folder, permissions);
             }
         } catch (IOException e) {
-            throw new StartException(key + " " + folder + " cannot be made: " + reason(e), e);
+            throw new StartException("failed to create " + key + " " + folder + ": " + reason(e), e);
         }
     }
 
@@ -102,7 +102,7 @@ final class DataFolder implements AutoCloseable {
             AtomicFiles.write(file, id.getBytes(StandardCharsets.UTF_8));
             return id;
         } catch (IOException e) {
-            throw new StartException(file + " cannot be used: " + reason(e), e);
+            throw new StartException("failed to read or write " + file + ": " + reason(e), e);
         }
     }
 
@@ -113,8 +113,8 @@ final class DataFolder implements AutoCloseable {
 
     static String reason(IOException e) {
         return switch (e) {
-            case AccessDeniedException _ -> "this user may not; run skepd as root or choose another folder";
-            case FileAlreadyExistsException _ -> "there is a file of that name";
+            case AccessDeniedException _ -> "permission denied; run skepd as root or choose another directory";
+            case FileAlreadyExistsException _ -> "a file with that name already exists";
             default -> String.valueOf(e.getMessage());
         };
     }

@@ -5,11 +5,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Gives back the heap that a burst of work has left behind. The serial collector would rather grow than collect old
- * garbage, and shrinks only after a full collection: one large image would cost a board an eighth of its memory for
- * good.
+ * Returns heap memory to the operating system after a burst of work. The serial collector prefers growing the heap to
+ * collecting the old generation, and shrinks it only after a full collection, so one large image would permanently cost
+ * a small host an eighth of its memory.
  *
- * <p>A full collection stops all threads, so it waits for a period with next to no work. For one thread.
+ * <p>A full collection pauses all threads, so it runs only after a nearly idle period. Not thread-safe.
  */
 final class IdleHeap {
     static final Duration PERIOD = Duration.ofSeconds(10);

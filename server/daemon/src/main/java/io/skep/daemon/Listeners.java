@@ -17,11 +17,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The addresses of {@code hosts}, opened on the API's server. */
+/** Opens the API listeners that are configured in {@code hosts}. */
 final class Listeners implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
 
@@ -50,19 +51,19 @@ final class Listeners implements AutoCloseable {
                     case Host.Unix unix -> {
                         server.listen(new ListenAddress.Unix(unix.path(), group()));
                         sockets.add(unix.path());
-                        LOG.info("API listens on {}", host);
+                        LOG.info("API listening on {}", host);
                     }
                     case Host.Tcp tcp -> {
                         warnOfOpenDoor(host.toString(), tcp.isLoopback());
                         server.listen(new ListenAddress.Tcp(resolve(tcp), certificates));
-                        LOG.info("API listens on {}", host);
+                        LOG.info("API listening on {}", host);
                     }
                     case Host.Inherited inherited -> descriptors.addAll(descriptors(inherited));
                 }
             }
             for (ListenAddress.Descriptor descriptor : descriptors) {
                 server.listen(descriptor);
-                LOG.info("API listens on inherited descriptor {}", descriptor.fd());
+                LOG.info("API listening on inherited descriptor {}", descriptor.fd());
             }
         } catch (IOException e) {
             throw new StartException(String.valueOf(e.getMessage()), e);
@@ -76,7 +77,7 @@ final class Listeners implements AutoCloseable {
             try {
                 Files.deleteIfExists(socket);
             } catch (IOException e) {
-                LOG.warn("the socket {} stays behind", socket, e);
+                LOG.warn("failed to remove socket {}", socket, e);
             }
         }
     }
@@ -84,7 +85,8 @@ final class Listeners implements AutoCloseable {
     private static InetSocketAddress resolve(Host.Tcp tcp) throws StartException {
         InetSocketAddress address = new InetSocketAddress(tcp.address(), tcp.port());
         if (address.isUnresolved()) {
-            throw new StartException(tcp + ": the name \"" + tcp.address() + "\" has no address; check it or use one");
+            throw new StartException(
+                    tcp + ": failed to resolve \"" + tcp.address() + "\"; check the name, or use an IP address");
         }
         return address;
     }
@@ -94,8 +96,12 @@ final class Listeners implements AutoCloseable {
         if (selected.isEmpty()) {
             throw new StartException(
                     serviceManager.sockets().isEmpty()
-                            ? host + ": no socket was handed over; start skepd by its systemd socket, or remove " + host
-                            : host + ": of the sockets handed over none is called so: " + serviceManager.sockets());
+                            ? host + ": no sockets found via socket activation; start skepd through its systemd socket,"
+                                    + " or remove " + host
+                            : host + ": no such socket among those passed by systemd: "
+                                    + serviceManager.sockets().stream()
+                                            .map(socket -> socket.name() + " (fd " + socket.fd() + ")")
+                                            .collect(Collectors.joining(", ")));
         }
         List<ListenAddress.Descriptor> descriptors = new ArrayList<>();
         for (ServiceManager.Socket socket : selected) {
@@ -118,7 +124,7 @@ final class Listeners implements AutoCloseable {
         boolean safe = configuration.tls().mode() == TlsMode.MUTUAL || bound.isLoopbackAddress();
         if (!safe && !configuration.insecurePlainTcp()) {
             throw new StartException(host + ": the socket on " + bound.getHostAddress()
-                    + " would give everyone who reaches it full control; set tlsverify with tlscacert, tlscert and"
+                    + " would give full control to anyone who can reach it; set tlsverify with tlscacert, tlscert and"
                     + " tlskey, or allow it with --insecure-plain-tcp");
         }
         warnOfOpenDoor(host + " on " + bound.getHostAddress(), bound.isLoopbackAddress());
@@ -129,15 +135,16 @@ final class Listeners implements AutoCloseable {
             return;
         }
         if (loopback) {
-            LOG.warn("{} asks for no client certificate: every user of this machine has full control", where);
+            LOG.warn("{} does not require client certificates: every user on this host has full control", where);
         } else {
             LOG.warn(
-                    "{} asks for no client certificate (insecure-plain-tcp): EVERYONE WHO REACHES IT HAS FULL CONTROL",
+                    "{} does not require client certificates (insecure-plain-tcp):"
+                            + " ANYONE WHO CAN REACH IT HAS FULL CONTROL",
                     where);
         }
     }
 
-    /** Returns the group for unix sockets; a machine without Docker's usual group has none. */
+    /** Returns the group for Unix sockets; empty on a host without the default group. */
     private String group() {
         if (configuration.groupChosen()) {
             return configuration.socketGroup();

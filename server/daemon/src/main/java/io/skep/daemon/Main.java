@@ -10,7 +10,7 @@ import io.skep.daemon.config.Surroundings;
 import java.time.InstantSource;
 import java.util.List;
 
-/** The program skepd. */
+/** The entry point of {@code skepd}. */
 public final class Main {
     private static final int SUCCESS = 0;
     private static final int FAILURE = 1;

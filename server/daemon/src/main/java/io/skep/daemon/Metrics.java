@@ -22,9 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The page {@code /metrics} of {@code metrics-addr}, in Prometheus' text format. Values are taken when they are asked
- * for, from the state of this manager; a node that is none tells only of itself. The names are dockerd's where it has
- * them, so that its dashboards work.
+ * Serves {@code /metrics} on {@code metrics-addr} in the Prometheus text format. Values are read from this manager's
+ * state at scrape time; other nodes report only their own version. Metric names match dockerd's where it has them, so
+ * existing dashboards work.
  */
 final class Metrics implements AutoCloseable {
     private static final String PATH = "/metrics";
@@ -44,7 +44,7 @@ final class Metrics implements AutoCloseable {
         try {
             server = HttpServer.create(new InetSocketAddress(address.address(), address.port()), 0);
         } catch (IOException | IllegalArgumentException e) {
-            throw new StartException("metrics-addr " + address + " cannot be listened to: " + e.getMessage(), e);
+            throw new StartException("failed to listen on metrics-addr " + address + ": " + e.getMessage(), e);
         }
         Metrics metrics = new Metrics(server);
         metrics.register(version, node);
@@ -62,11 +62,11 @@ final class Metrics implements AutoCloseable {
     private void register(Version version, SwarmNode node) {
         GaugeWithCallback.builder()
                 .name("engine_daemon_engine")
-                .help("The engine, always 1")
+                .help("Engine version information, always 1")
                 .labelNames("version", "commit")
                 .callback(gauge -> gauge.call(1, version.version(), version.commit()))
                 .register(registry);
-        gauge(node, "swarm_manager_leader", "Whether this manager leads (1) or not (0)", cluster -> {
+        gauge(node, "swarm_manager_leader", "Whether this manager is the leader (1) or not (0)", cluster -> {
             String self = node.status().nodeId();
             return cluster.members().stream()
                             .anyMatch(m -> m.leader() && m.nodeId().equals(self))
@@ -76,33 +76,33 @@ final class Metrics implements AutoCloseable {
         gauge(
                 node,
                 "swarm_manager_quorum_members",
-                "Managers in the quorum",
+                "Number of managers in the Raft cluster",
                 cluster -> cluster.members().size());
         gauge(
                 node,
                 "swarm_manager_quorum_reachable",
-                "Managers that the leader hears from",
+                "Number of managers that the leader can reach",
                 cluster -> cluster.members().stream().filter(Member::reachable).count());
         gauge(
                 node,
                 "swarm_manager_state_version",
-                "Changes to the cluster's state applied here",
+                "Version of the cluster state that this manager has applied",
                 cluster -> cluster.local().version());
         gauge(
                 node,
                 "swarm_manager_services",
-                "Services",
+                "Number of services",
                 cluster -> cluster.local().services().size());
         states(
                 node,
                 "swarm_manager_nodes",
-                "Nodes by state",
+                "Number of nodes by state",
                 state -> state.nodes().values().stream()
                         .map(value -> value.getStatus().getState()));
         states(
                 node,
                 "swarm_manager_tasks",
-                "Tasks by state",
+                "Number of tasks by state",
                 state -> state.tasks().values().stream()
                         .map(value -> value.getStatus().getState()));
     }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The file that names the daemon's process. One that a dead daemon left behind is taken over. */
+/** The daemon's PID file. A stale file from a dead daemon is overwritten. */
 final class PidFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PidFile.class);
 
@@ -27,8 +27,8 @@ final class PidFile implements AutoCloseable {
         try {
             long other = read(path);
             if (other >= 0 && isDaemon(other)) {
-                throw new StartException("pidfile " + path + " belongs to skepd process " + other
-                        + ", which runs; stop that one, or give this one a --pidfile of its own");
+                throw new StartException("pidfile " + path + " belongs to a running skepd (pid " + other
+                        + "); stop it, or use a different --pidfile");
             }
             if (path.getParent() != null) {
                 Files.createDirectories(path.getParent());
@@ -36,7 +36,7 @@ final class PidFile implements AutoCloseable {
             Files.writeString(path, Long.toString(ProcessHandle.current().pid()));
             return new PidFile(path);
         } catch (IOException e) {
-            throw new StartException("pidfile " + path + " cannot be written: " + DataFolder.reason(e), e);
+            throw new StartException("failed to write pidfile " + path + ": " + DataFolder.reason(e), e);
         }
     }
 
@@ -47,7 +47,7 @@ final class PidFile implements AutoCloseable {
                 Files.deleteIfExists(path);
             }
         } catch (IOException e) {
-            LOG.warn("pidfile {} stays behind", path, e);
+            LOG.warn("failed to remove pidfile {}", path, e);
         }
     }
 

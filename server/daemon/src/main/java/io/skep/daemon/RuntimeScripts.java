@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A script for each runtime that is to be called with arguments of the user's: containerd takes the path of a program
- * and nothing else.
+ * Writes a wrapper script for each OCI runtime that is configured with arguments, because containerd accepts only the
+ * path of a binary.
  */
 final class RuntimeScripts {
     private RuntimeScripts() {}
@@ -19,7 +19,7 @@ final class RuntimeScripts {
      * Writes the scripts that are needed.
      *
      * @param runtimes programs by name, some with arguments behind them
-     * @param folder where programs may be run; that for files of a running machine often forbids it
+     * @param folder must allow execution, unlike /run, which is often mounted noexec
      * @return paths of programs by name
      */
     static Map<String, String> write(Map<String, String> runtimes, Path folder) throws StartException {
@@ -37,7 +37,9 @@ final class RuntimeScripts {
                     runtime.setValue(script.toString());
                 } catch (IOException e) {
                     throw new StartException(
-                            "runtimes: the script of " + runtime.getKey() + " cannot be written: " + e.getMessage(), e);
+                            "failed to write the wrapper script for runtime " + runtime.getKey() + ": "
+                                    + e.getMessage(),
+                            e);
                 }
             }
         }

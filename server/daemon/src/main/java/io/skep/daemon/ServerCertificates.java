@@ -24,13 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate and key that the API shows on TCP, and the roots of its clients', as they are in the files. When the
- * files change, new connections get the new ones; connections that are there keep what they have. Files that cannot be
- * used leave the old ones in place.
+ * The API's TLS certificate, key and client CAs, reloaded when their files change. New connections use the new
+ * certificates; established ones are not affected. If the files are invalid, the current certificates stay in use.
  *
- * <p>The files are compared with what was loaded each time {@link #check()} is called. They are read only once they
- * look the same at two calls: three files are not copied at one instant, and certificates without their key are of no
- * use. Safe for use by several threads.
+ * <p>Each call of {@link #check()} polls the files. They are loaded only when two consecutive polls see the same state,
+ * because the three files are not replaced atomically and a certificate is useless without its key. Thread-safe.
  */
 final class ServerCertificates implements Supplier<SslContext> {
     private static final Logger LOG = LoggerFactory.getLogger(ServerCertificates.class);
@@ -42,7 +40,7 @@ final class ServerCertificates implements Supplier<SslContext> {
     private List<String> tried;
     private List<String> seen;
 
-    /** What is in use. */
+    /** The certificates in use and their TLS context. */
     private record Loaded(TlsMaterial material, SslContext context) {}
 
     private ServerCertificates(Tls tls, InstantSource clock) throws CredentialException, SSLException {
@@ -83,9 +81,9 @@ final class ServerCertificates implements Supplier<SslContext> {
         tried = fingerprints();
         try {
             loaded = load(tls, clock);
-            LOG.info("TLS certificates reloaded: new connections get {}", loaded.material());
+            LOG.info("TLS certificates reloaded: new connections use {}", loaded.material());
         } catch (CredentialException | SSLException e) {
-            LOG.warn("TLS certificates not reloaded, the old ones stay in use: {}", e.getMessage());
+            LOG.warn("failed to reload TLS certificates, keeping the current ones: {}", e.getMessage());
         }
     }
 
@@ -103,7 +101,7 @@ final class ServerCertificates implements Supplier<SslContext> {
         Map<String, X509Certificate> named = new LinkedHashMap<>();
         TlsMaterial material = loaded.material();
         named.put(
-                "the API's server certificate " + tls.certificate(),
+                "the API server certificate " + tls.certificate(),
                 material.chain().getFirst());
         for (X509Certificate root : material.roots()) {
             named.put("the CA certificate " + tls.caCertificates() + " (" + root.getSubjectX500Principal() + ")", root);

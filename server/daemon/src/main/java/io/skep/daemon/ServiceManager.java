@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What systemd, or whatever speaks its protocols, handed over and wants to be told: listening sockets by LISTEN_FDS,
- * LISTEN_PID and LISTEN_FDNAMES (sd_listen_fds), and the state of the daemon by NOTIFY_SOCKET (sd_notify).
+ * The interface to systemd or a compatible service manager: socket activation through LISTEN_FDS, LISTEN_PID and
+ * LISTEN_FDNAMES (sd_listen_fds), and status notifications through NOTIFY_SOCKET (sd_notify).
  *
- * @param notifySocket where to tell the state, or empty
+ * @param notifySocket the notification socket, or empty
  */
 record ServiceManager(List<Socket> sockets, String notifySocket) {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceManager.class);
@@ -30,7 +30,7 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
         sockets = List.copyOf(sockets);
     }
 
-    /** An inherited descriptor; without a name of its own it is called as systemd does. */
+    /** An inherited file descriptor. An unnamed one is called "unknown", as in systemd. */
     record Socket(int fd, String name) {}
 
     static ServiceManager of(Map<String, String> environment, long pid) {
@@ -113,7 +113,7 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
         try {
             LinuxSockets.sendDatagram(notifySocket, state);
         } catch (IOException e) {
-            LOG.warn("the service manager could not be told {}", state, e);
+            LOG.warn("failed to send {} to the service manager", state, e);
         }
     }
 }

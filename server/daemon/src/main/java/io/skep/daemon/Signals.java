@@ -4,8 +4,8 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 
 /**
- * Handlers for the signals of the operating system. The JDK has them only in {@code sun.misc.Signal}, a supported class
- * (module jdk.unsupported) that the compiler warns about without a way to answer, so it is called by name.
+ * Installs signal handlers. The JDK offers them only through {@code sun.misc.Signal} (module jdk.unsupported), which
+ * causes a compiler warning that cannot be suppressed, so it is called by reflection.
  */
 final class Signals {
     private Signals() {}
@@ -24,10 +24,10 @@ final class Signals {
                     .invoke(null, signal.getConstructor(String.class).newInstance(name), adapter);
         } catch (InvocationTargetException e) {
             if (!(e.getCause() instanceof IllegalArgumentException)) {
-                throw new IllegalStateException("signal " + name + " cannot be handled", e);
+                throw new IllegalStateException("failed to install a handler for signal " + name, e);
             }
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("signal " + name + " cannot be handled", e);
+            throw new IllegalStateException("failed to install a handler for signal " + name, e);
         }
     }
 }

@@ -26,11 +26,11 @@ import org.tinylog.provider.LoggingProvider;
 import org.tinylog.provider.NopContextProvider;
 
 /**
- * tinylog's end in the daemon: it writes each message as one line to standard error, in the form that dockerd's log
- * has, or as JSON. tinylog's own end fixes its level when it starts; this one's can be changed while the daemon runs.
+ * The daemon's tinylog provider, which writes each message as one line to standard error, in dockerd's text format or
+ * as JSON. Unlike tinylog's default provider, its level can be changed at run time.
  *
- * <p>Debug messages are those of Skep only, trace messages those of its libraries, too. A stack trace is written for an
- * error, which is always a defect, and while debugging; otherwise the causes in one line.
+ * <p>The debug level covers only Skep's own code; trace includes libraries. Stack traces are written for errors, which
+ * always indicate a defect, and at debug level. Otherwise the chain of causes is written on one line.
  */
 public final class StandardErrorLog implements LoggingProvider {
     private static final DateTimeFormatter TIME =
@@ -239,7 +239,7 @@ public final class StandardErrorLog implements LoggingProvider {
         line.append('"');
     }
 
-    /** Carries on what libraries such as gRPC write by java.util.logging. */
+    /** Forwards java.util.logging records from libraries such as gRPC. */
     private static final class FromJavaLogging extends Handler {
         @Override
         public void publish(LogRecord logRecord) {

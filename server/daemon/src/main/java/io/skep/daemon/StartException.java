@@ -1,6 +1,6 @@
 package io.skep.daemon;
 
-/** A reason why the daemon cannot start that the user can do something about, in one line. */
+/** A startup failure that the user can fix, with a one-line message. */
 final class StartException extends Exception {
     StartException(String message) {
         super(message);

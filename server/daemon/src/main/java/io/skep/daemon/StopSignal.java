@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** The user's wish that the daemon ends, and how urgent it is: the first signal asks, the second insists. */
+/** Tracks shutdown signals: the first starts a graceful shutdown, the second forces the exit. */
 final class StopSignal {
     private final CountDownLatch asked = new CountDownLatch(1);
     private final AtomicReference<Thread> stopper = new AtomicReference<>();
@@ -27,7 +27,7 @@ final class StopSignal {
         asked.await();
     }
 
-    /** How the end came. */
+    /** The outcome of a shutdown. */
     enum End {
         CLEAN,
         TIMEOUT,
@@ -35,7 +35,7 @@ final class StopSignal {
     }
 
     /**
-     * Runs the clean end, and gives it up when it takes too long or a second signal comes.
+     * Runs the graceful shutdown, and abandons it on a timeout or a second signal.
      *
      * @param limit none waits for ever
      */

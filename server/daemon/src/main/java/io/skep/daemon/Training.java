@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Two short lives of a daemon that load the classes a long one needs: in the first it becomes the only manager of a
- * cluster on the loopback interface and gets a service, in the second it goes on with that. The build runs it to make
- * the JVM's AOT cache, with which a daemon starts in a fraction of the time, and its first container as well. A request
- * that is refused is no reason to fail: the cache is then only less complete. So it is when this is not run by root or
- * there is no containerd, since an engine needs both, or no static busybox for a container.
+ * The training run for the JVM's AOT cache, which makes the daemon and its first container start in a fraction of the
+ * time. The build runs it.
+ *
+ * <p>It starts a daemon twice to load the classes that a real one needs. The first run creates a single-manager cluster
+ * on loopback and a service; the second restarts from that state. A failed request is not an error, it only makes the
+ * cache less complete. The same applies without root or containerd, which the engine needs, or without a static busybox
+ * for the container.
  */
 final class Training {
     private static final List<String> READS = List.of(
@@ -147,7 +149,7 @@ final class Training {
                 answer.append(StandardCharsets.US_ASCII.decode(buffer.flip()));
             }
             System.out.println(method + " " + path + ": "
-                    + answer.toString().lines().findFirst().orElse("no answer"));
+                    + answer.toString().lines().findFirst().orElse("no response"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

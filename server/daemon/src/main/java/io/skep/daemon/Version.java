@@ -6,9 +6,9 @@ import java.io.UncheckedIOException;
 import java.util.Properties;
 
 /**
- * Which Skep this is, as its build wrote it down.
+ * The version of this Skep build.
  *
- * @param commit empty when the build did not know it
+ * @param commit empty if unknown at build time
  */
 record Version(String version, String commit) {
     static final Version CURRENT = read();

@@ -1,4 +1,4 @@
-/** skepd: it puts a node together from its configuration, starts it, serves the API and stops it. */
+/** The {@code skepd} daemon: assembles a node from its configuration, starts it, serves the API and shuts it down. */
 @NullMarked
 package io.skep.daemon;
 

@@ -19,6 +19,6 @@ class DataFolderTest {
             Files.createDirectory(folder.resolve(name));
         }
         assertThatThrownBy(() -> DataFolder.open(folder))
-                .hasMessageStartingWith("data-root " + folder + " is that of a Docker Engine");
+                .hasMessageStartingWith("data-root " + folder + " belongs to a Docker Engine");
     }
 }

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** A process of a test: its output can be waited for, and it ends with the test. */
+/** A child process of a test. Its output can be awaited, and it is killed when the test ends. */
 final class Program implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

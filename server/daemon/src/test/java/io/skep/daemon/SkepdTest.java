@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The real daemon in a process of its own, driven by the real docker command line, openssl and systemd's tools. */
+/** Tests the real daemon in its own process, with the real docker CLI, openssl and systemd tools. */
 class SkepdTest {
     private static TestCertificates ours;
     private static TestCertificates foreign;
@@ -215,7 +215,7 @@ class SkepdTest {
         // Of a key and a certificate that are replaced one after the other, none is used before both are there.
         Path third = next.server("third", 2);
         Files.copy(third.resolve("key.pem"), server.resolve("key.pem"), StandardCopyOption.REPLACE_EXISTING);
-        skepd.await("does not belong to the certificate");
+        skepd.await("does not match certificate");
         assertThat(dockerTls(port, next.client("client", 2)).exitCode()).isZero();
         Files.copy(third.resolve("cert.pem"), server.resolve("cert.pem"), StandardCopyOption.REPLACE_EXISTING);
         skepd.await("CN=third");
@@ -224,7 +224,7 @@ class SkepdTest {
         // A file that cannot be used changes nothing.
         Files.writeString(server.resolve("cert.pem"), "-----BEGIN CERTIFICATE-----\n");
         skepd.signal("HUP");
-        skepd.await("the old ones stay in use: " + server.resolve("cert.pem") + ": the block");
+        skepd.await("keeping the current ones: " + server.resolve("cert.pem") + ": block");
         assertThat(dockerTls(port, next.client("client", 2)).exitCode()).isZero();
 
         assertThat(events.isAlive()).as("the stream opened before").isTrue();
@@ -242,11 +242,13 @@ class SkepdTest {
         skepd.await("configuration reloaded");
         assertThat(docker(socket(), "info", "--format", "{{.Labels}} {{.Debug}}"))
                 .isEqualTo("[zone=b] true");
-        skepd.await("reload: group changed");
+        skepd.await("changes to group take effect after a restart");
 
         Files.writeString(file, "{\"labls\": []}");
         skepd.signal("HUP");
-        assertThat(skepd.await("not reloaded")).contains("did you mean").contains("labels");
+        assertThat(skepd.await("failed to reload configuration"))
+                .contains("did you mean")
+                .contains("labels");
         assertThat(docker(socket(), "info", "--format", "{{.Labels}}")).isEqualTo("[zone=b]");
     }
 
@@ -265,7 +267,7 @@ class SkepdTest {
         assertThat(dockerTls(port, certificates.resolve("ours/client")).exitCode())
                 .isZero();
         assertThat(skepd.lines())
-                .filteredOn(line -> line.contains("API listens"))
+                .filteredOn(line -> line.contains("API listening"))
                 .hasSize(2);
 
         skepd.signal("TERM");
@@ -285,7 +287,7 @@ class SkepdTest {
         Program wrong = activated(socketPath(), "-H=fd://other");
         touch(socketPath());
         assertThat(wrong.exitCode()).isEqualTo(1);
-        assertThat(wrong.output()).contains("skepd: fd://other: of the sockets handed over none is called so");
+        assertThat(wrong.output()).contains("skepd: fd://other: no such socket among those passed by systemd");
     }
 
     @Test
@@ -295,7 +297,7 @@ class SkepdTest {
         refused.await("Listening on");
         touch(port);
         assertThat(refused.exitCode()).isEqualTo(1);
-        assertThat(refused.output()).contains("skepd: fd://: the socket on 0.0.0.0 would give everyone");
+        assertThat(refused.output()).contains("skepd: fd://: the socket on 0.0.0.0 would give full control to anyone");
     }
 
     @Test
@@ -304,8 +306,8 @@ class SkepdTest {
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.lines())
                 .last()
-                .isEqualTo("skepd: fd://: no socket was handed over; start skepd by its systemd socket, or remove"
-                        + " fd://");
+                .isEqualTo("skepd: fd://: no sockets found via socket activation; start skepd through its systemd"
+                        + " socket, or remove fd://");
     }
 
     @Test
@@ -317,7 +319,7 @@ class SkepdTest {
         assertThat(second.lines())
                 .last()
                 .asString()
-                .startsWith("skepd: data-root " + folder.resolve("data") + " is in use by another skepd (process "
+                .startsWith("skepd: data-root " + folder.resolve("data") + " is in use by another skepd (pid "
                         + first.pid() + ")");
 
         Program third = start(host("unix://" + folder.resolve("third.sock")), "--data-root=" + folder.resolve("third"));
@@ -325,7 +327,8 @@ class SkepdTest {
         assertThat(third.lines())
                 .last()
                 .asString()
-                .startsWith("skepd: pidfile " + folder.resolve("pid") + " belongs to skepd process " + first.pid());
+                .startsWith(
+                        "skepd: pidfile " + folder.resolve("pid") + " belongs to a running skepd (pid " + first.pid());
 
         Program fourth = start(
                 host(socket()), "--data-root=" + folder.resolve("fourth"), "--pidfile=" + folder.resolve("fourth.pid"));
@@ -357,11 +360,11 @@ class SkepdTest {
             delimiter = '|',
             value = {
                 "--tlsverfy                                    | 2 | skepd: unknown flag --tlsverfy; did you mean --tlsverify?",
-                "--config-file=/nowhere.json                   | 1 | skepd: /nowhere.json: there is no such configuration file; create it or check --config-file",
-                "--config-file=/dev/zero/x                     | 1 | skepd: /dev/zero/x: cannot be read: /dev/zero/x: Not a directory",
-                "--data-root=/dev/null                         | 1 | skepd: data-root /dev/null cannot be made: there is a file of that name",
+                "--config-file=/nowhere.json                   | 1 | skepd: /nowhere.json: configuration file not found; create it or check --config-file",
+                "--config-file=/dev/zero/x                     | 1 | skepd: failed to read /dev/zero/x: /dev/zero/x: Not a directory",
+                "--data-root=/dev/null                         | 1 | skepd: failed to create data-root /dev/null: a file with that name already exists",
                 "--tlsverify --tlscert=/no --tlscacert=/no     | 1 | skepd: TLS: /no does not exist",
-                "-H=tcp://127.0.0.1:1 -H=tcp://no.invalid:2376 --insecure-plain-tcp | 1 | skepd: tcp://no.invalid:2376: the name \"no.invalid\" has no address; check it or use one",
+                "-H=tcp://127.0.0.1:1 -H=tcp://no.invalid:2376 --insecure-plain-tcp | 1 | skepd: tcp://no.invalid:2376: failed to resolve \"no.invalid\"; check the name, or use an IP address",
                 "--group=no-such-group                         | 1 | skepd: unix://FOLDER/s.sock: there is no group 'no-such-group'; make it, or name another one",
             })
     void mistakesAreOneLine(String flags, int exitCode, String message) throws Exception {

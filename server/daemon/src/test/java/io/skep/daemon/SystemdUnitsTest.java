@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The shipped units, judged by systemd; how the daemon acts under them is in {@link SkepdTest}. */
+/** Verifies the shipped unit files with systemd. {@link SkepdTest} covers the daemon's behaviour under them. */
 class SystemdUnitsTest {
     private static final Path UNITS = Path.of("../../packaging/systemd");
 

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
-/** Certificates made with openssl, as Docker documents it, each owner's in a folder of its own. */
+/** Creates certificates with openssl as Docker's documentation describes, one directory per owner. */
 final class TestCertificates {
     private final Path folder;
 

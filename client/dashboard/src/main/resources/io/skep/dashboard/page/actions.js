@@ -33,8 +33,8 @@ async function pinned(name) {
 
 function pace(service) {
   const { Parallelism: together = 1, Order: order } = service.Spec.UpdateConfig ?? {};
-  const first = order === 'start-first' ? 'the new one starts before the old one stops' : 'each stops before its successor starts';
-  return `${together === 0 ? 'all at once' : together === 1 ? 'one after the other' : `${together} at a time`}; ${first}`;
+  const first = order === 'start-first' ? 'each new task starts before the old one stops' : 'each old task stops before the new one starts';
+  return `${together === 0 ? 'all at once' : together === 1 ? 'one at a time' : `${together} at a time`}; ${first}`;
 }
 
 const all = (service) => count(present(cluster.ofService.get(service.ID)).length, 'task');
@@ -44,15 +44,15 @@ const scale = (service) => {
   return {
     title: 'Scale',
     field: { label: 'Replicas', type: 'number', min: 0, max: 100000, step: 1, value: String(now) },
-    check: (value) => (/^\d{1,6}$/.test(value) ? '' : 'Replicas are a number from 0.'),
+    check: (value) => (/^\d{1,6}$/.test(value) ? '' : 'Enter a whole number, 0 or greater.'),
     says: (value) => {
       const more = Number(value) - now;
       if (more === 0) {
-        return `${service.Spec.Name} has ${count(now, 'replica')} now.`;
+        return `${service.Spec.Name} currently has ${count(now, 'replica')}.`;
       }
       return more > 0
-        ? `${count(more, 'more task')} start${more === 1 ? 's' : ''}, where there is room.`
-        : `${count(-more, 'task')} stop${more === -1 ? 's' : ''}${Number(value) === 0 ? ', and none is left: the service answers no more' : ''}.`;
+        ? `${count(more, 'more task')} start${more === 1 ? 's' : ''} on nodes with free capacity.`
+        : `${count(-more, 'task')} stop${more === -1 ? 's' : ''}${Number(value) === 0 ? ', leaving none: the service will be unavailable' : ''}.`;
     },
     command: (value) => `docker service scale ${service.Spec.Name}=${value}`,
     run: (value) => update(service.ID, (spec) => { spec.Mode.Replicated.Replicas = Number(value); }),
@@ -64,10 +64,10 @@ const updateImage = (service) => {
   return {
     title: 'Update image',
     field: { label: 'Image', type: 'text', value: now, spellcheck: 'false', autocapitalize: 'off' },
-    check: (value) => (/^\S+$/.test(value) ? '' : 'An image has a name without spaces, such as nginx:1.29.'),
+    check: (value) => (/^\S+$/.test(value) ? '' : 'Enter an image name without spaces, such as nginx:1.29.'),
     says: (value) => (value === now
-      ? `${service.Spec.Name} runs ${now} now. The same name is looked up again: if the registry has a newer image under it, all tasks get that.`
-      : `${all(service)} of ${service.Spec.Name} ${present(cluster.ofService.get(service.ID)).length === 1 ? 'is' : 'are'} replaced by ones with ${value}, ${pace(service)}.`),
+      ? `${service.Spec.Name} already runs ${now}. The tag is resolved again: if the registry has a newer image, all tasks are updated to it.`
+      : `${all(service)} of ${service.Spec.Name} ${present(cluster.ofService.get(service.ID)).length === 1 ? 'is' : 'are'} updated to ${value}, ${pace(service)}.`),
     command: (value) => `docker service update --image ${word(value)} ${service.Spec.Name}`,
     run: async (value) => {
       const name = await pinned(value);
@@ -81,7 +81,7 @@ const rollBack = (service) => ({
   says: () => {
     const before = image(service.PreviousSpec.TaskTemplate.ContainerSpec?.Image);
     const now = image(service.Spec.TaskTemplate.ContainerSpec?.Image);
-    return `${service.Spec.Name} gets the settings from before its last update${before === now ? '' : `, and with them ${before} instead of ${now}`}.`;
+    return `${service.Spec.Name} reverts to its previous configuration${before === now ? '' : `, with image ${before} instead of ${now}`}.`;
   },
   command: () => `docker service rollback ${service.Spec.Name}`,
   run: () => update(service.ID, () => {}, { rollback: 'previous' }),
@@ -89,7 +89,7 @@ const rollBack = (service) => ({
 
 const restart = (service) => ({
   title: 'Restart',
-  says: () => `${all(service)} of ${service.Spec.Name} ${present(cluster.ofService.get(service.ID)).length === 1 ? 'is' : 'are'} replaced by new ones, ${pace(service)}.`,
+  says: () => `${all(service)} of ${service.Spec.Name} ${present(cluster.ofService.get(service.ID)).length === 1 ? 'is' : 'are'} recreated, ${pace(service)}.`,
   command: () => `docker service update --force ${service.Spec.Name}`,
   run: () => update(service.ID, (spec) => { spec.TaskTemplate.ForceUpdate = (spec.TaskTemplate.ForceUpdate ?? 0) + 1; }),
 });
@@ -97,7 +97,7 @@ const restart = (service) => ({
 const removeService = (service) => ({
   title: 'Remove',
   grave: true,
-  says: () => `${all(service)} of ${service.Spec.Name} stop${present(cluster.ofService.get(service.ID)).length === 1 ? 's' : ''}, and the service with its settings is gone. Volumes stay.`,
+  says: () => `${all(service)} of ${service.Spec.Name} stop${present(cluster.ofService.get(service.ID)).length === 1 ? 's' : ''}, and the service is removed. Volumes are kept.`,
   command: () => `docker service rm ${service.Spec.Name}`,
   run: async () => {
     await call('DELETE', `services/${service.ID}`);
@@ -108,9 +108,9 @@ const removeService = (service) => ({
 const removeStack = (name) => {
   const members = [...cluster.services.values()].filter((service) => stackOf(service) === name);
   return {
-    title: 'Remove the stack',
+    title: 'Remove stack',
     grave: true,
-    says: () => `${count(members.length, 'service')} of ${name} stop${members.length === 1 ? 's' : ''} and are gone, with the networks, secrets and configs of the stack. Volumes stay.`,
+    says: () => `${count(members.length, 'service')} of ${name} ${members.length === 1 ? 'is' : 'are'} removed, along with the stack's networks, secrets and configs. Volumes are kept.`,
     command: () => `docker stack rm ${word(name)}`,
     run: async () => {
       const filters = { label: [`${STACK}=${name}`] };
@@ -132,8 +132,8 @@ function leaving(id) {
   const stops = tasks.length - moves.length;
   const names = [...new Set(moves.map((task) => serviceName(task.service)))];
   return [
-    moves.length ? `${count(moves.length, 'task')} stop${moves.length === 1 ? 's' : ''} here and start${moves.length === 1 ? 's' : ''} on other boards (${names.slice(0, 5).join(', ')}${names.length > 5 ? ' and others' : ''}).` : '',
-    stops ? `${count(stops, 'task')} of services that run on each board stop${stops === 1 ? 's' : ''}.` : '',
+    moves.length ? `${count(moves.length, 'task')} stop${moves.length === 1 ? 's' : ''} here and start${moves.length === 1 ? 's' : ''} on other nodes (${names.slice(0, 5).join(', ')}${names.length > 5 ? ' and others' : ''}).` : '',
+    stops ? `${count(stops, 'task')} of global services stop${stops === 1 ? 's' : ''}.` : '',
   ].filter(Boolean).join(' ');
 }
 
@@ -147,7 +147,7 @@ const availability = (node, wanted, title, says) => ({
 const removeNode = (node) => ({
   title: 'Remove',
   grave: true,
-  says: () => `${nodeName(node.ID)} is no part of the cluster any more. To come back it joins again.`,
+  says: () => `${nodeName(node.ID)} is removed from the cluster. To return, it must join again.`,
   command: () => `docker node rm ${word(nodeName(node.ID))}`,
   run: async () => {
     await call('DELETE', `nodes/${node.ID}`);
@@ -167,8 +167,8 @@ export const stackActions = (name) => row([], [removeStack(name)]);
 
 export const nodeActions = (node) => row([], [
   node.Spec.Availability === 'active'
-    ? availability(node, 'drain', 'Drain', `${leaving(node.ID)} Nothing new starts on ${nodeName(node.ID)} until it is active again.`.trim())
-    : availability(node, 'active', 'Make active', `${nodeName(node.ID)} takes tasks again. Those that run elsewhere stay there.`),
+    ? availability(node, 'drain', 'Drain', `${leaving(node.ID)} No new tasks are scheduled on ${nodeName(node.ID)} until it is activated.`.trim())
+    : availability(node, 'active', 'Activate', `${nodeName(node.ID)} accepts new tasks again. Running tasks are not moved back.`),
   node.Status.State === 'down' && !node.ManagerStatus && removeNode(node),
 ]);
 

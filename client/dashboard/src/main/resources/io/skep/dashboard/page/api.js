@@ -21,12 +21,12 @@ const query = (parameters) => {
 async function refusal(response) {
   const text = await response.text();
   if (response.status === 403 && text === '') {
-    return new Refusal(403, 'This page is from an earlier run of skep dashboard. Open the address that it prints now.');
+    return new Refusal(403, 'This session belongs to an earlier run of skep dashboard. Open the URL that it prints now.');
   }
   try {
     return new Refusal(response.status, JSON.parse(text).message ?? text);
   } catch {
-    return new Refusal(response.status, text || `status ${response.status}`);
+    return new Refusal(response.status, text || `HTTP status ${response.status}`);
   }
 }
 
@@ -40,7 +40,7 @@ export async function call(method, path, parameters, body, signal) {
       body: body === undefined ? undefined : JSON.stringify(body),
     });
   } catch (error) {
-    throw error.name === 'AbortError' ? error : new Refusal(0, 'skep dashboard has ended. Start it again.');
+    throw error.name === 'AbortError' ? error : new Refusal(0, 'skep dashboard is not running. Start it again.');
   }
   if (!response.ok) {
     throw await refusal(response);

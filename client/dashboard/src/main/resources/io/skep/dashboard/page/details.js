@@ -40,7 +40,7 @@ function explanation(type, id) {
     return null;
   }
   return h('section', { key: 'why', class: 'why' },
-    h('h2', {}, 'Why'),
+    h('h2', {}, 'Diagnosis'),
     h('p', {}, `${answer.Name ? `${answer.Name}: ` : ''}${answer.Summary}`),
     (answer.Findings ?? []).map((finding) => h('div', { class: 'finding' },
       h('p', {}, h('b', {}, names(finding, 'Subjects')), ` ${finding.Text}`),
@@ -67,7 +67,7 @@ function tasksTable(tasks, title, place) {
 function service(id) {
   const found = cluster.services.get(id);
   if (!found) {
-    return h('p', { class: 'empty' }, 'This service is not there any more.');
+    return h('p', { class: 'empty' }, 'This service no longer exists.');
   }
   const { running, wanted } = replicas(found);
   const update = progress(found);
@@ -77,44 +77,44 @@ function service(id) {
   return [
     h('h1', { key: 'name' }, found.Spec.Name),
     h('dl', { key: 'facts', class: 'facts' },
-      fact('Run', `${running} of ${wanted}${mode(found) === 'Global' ? ', one on each board' : ''}`),
+      fact('Replicas', `${running} of ${wanted}${mode(found) === 'Global' ? ', one per node' : ''}`),
       fact('Image', image(template.ContainerSpec?.Image)),
       fact('Ports', (found.Endpoint?.Ports ?? []).map(port).join(', ')),
       fact('Stack', stack && h('a', { href: `#/stack/${encodeURIComponent(stack)}` }, stack)),
       fact('Update', update && `${update.word}, ${update.done} of ${update.of}${update.message ? `: ${update.message}` : ''}`),
-      fact('Boards', (template.Placement?.Constraints ?? []).join(', '))),
+      fact('Constraints', (template.Placement?.Constraints ?? []).join(', '))),
     serviceActions(found, readers('service', id, ['logs'])),
     running < wanted && explanation('service', id),
     plots(id),
-    tasksTable(tasks, 'Tasks', (task) => `${task.slot ? `${task.slot} on ` : ''}${nodeName(task.node) || 'no board'}`),
+    tasksTable(tasks, 'Tasks', (task) => `${task.slot ? `${task.slot} on ` : ''}${nodeName(task.node) || 'no node'}`),
   ];
 }
 
 function task(id) {
   const found = cluster.tasks.get(id);
   if (!found) {
-    return h('p', { class: 'empty' }, 'This task is not there any more; its service may have newer ones.');
+    return h('p', { class: 'empty' }, 'This task no longer exists; its service may have newer tasks.');
   }
   const before = earlier(found);
   return [
     h('h1', { key: 'name' }, taskName(found)),
     h('dl', { key: 'facts', class: 'facts' },
-      fact('State', `${found.state}, for ${ago(found.since)}`),
+      fact('State', `${found.state} for ${ago(found.since)}`),
       fact('Error', found.error),
-      fact('Board', found.node && h('a', { href: `#/node/${found.node}` }, nodeName(found.node))),
+      fact('Node', found.node && h('a', { href: `#/node/${found.node}` }, nodeName(found.node))),
       fact('Service', h('a', { href: `#/service/${found.service}` }, serviceName(found.service))),
       fact('Image', image(found.image))),
     h('p', { key: 'actions', class: 'actions' }, readers('task', id, [found.container && 'logs', found.state === 'running' && 'terminal'])),
     (mood(found) !== 'running' || before.length > 0) && explanation('task', id),
     plots(id),
-    before.length > 0 && tasksTable(before, 'Before it', (each) => nodeName(each.node) || 'no board'),
+    before.length > 0 && tasksTable(before, 'Previous tasks', (each) => nodeName(each.node) || 'no node'),
   ];
 }
 
 function node(id) {
   const found = cluster.nodes.get(id);
   if (!found) {
-    return h('p', { class: 'empty' }, 'This board is not part of the cluster any more.');
+    return h('p', { class: 'empty' }, 'This node is no longer part of the cluster.');
   }
   const resources = found.Description?.Resources ?? {};
   const tasks = (cluster.ofNode.get(id) ?? []).filter(isPresent);
@@ -122,11 +122,11 @@ function node(id) {
     h('h1', { key: 'name' }, nodeName(id)),
     h('dl', { key: 'facts', class: 'facts' },
       fact('State', [found.Status.State, found.Status.Message].filter(Boolean).join(', ')),
-      fact('Takes tasks', { active: 'yes', pause: 'no new ones', drain: 'no, it is drained' }[found.Spec.Availability]),
-      fact('Role', found.ManagerStatus ? `manager, ${found.ManagerStatus.Leader ? 'leads' : found.ManagerStatus.Reachability}` : 'worker'),
+      fact('Availability', { active: 'active', pause: 'pause (no new tasks)', drain: 'drain (no tasks)' }[found.Spec.Availability]),
+      fact('Role', found.ManagerStatus ? `manager, ${found.ManagerStatus.Leader ? 'leader' : found.ManagerStatus.Reachability}` : 'worker'),
       fact('Address', found.Status.Addr),
       fact('Platform', platform(found.Description ?? {})),
-      fact('Has', `${count(resources.NanoCPUs / 1e9, 'core')}, ${bytes(resources.MemoryBytes)}`),
+      fact('Resources', `${count(resources.NanoCPUs / 1e9, 'core')}, ${bytes(resources.MemoryBytes)}`),
       fact('Engine', found.Description?.Engine?.EngineVersion),
       fact('Labels', Object.entries(found.Spec.Labels ?? {}).map(([name, value]) => `${name}=${value}`).join(', '))),
     nodeActions(found),
@@ -140,7 +140,7 @@ function stack(name) {
   return [h('h1', { key: 'name' }, name), stackActions(name), services('', name)];
 }
 
-const READERS = { logs: 'Log', terminal: 'Terminal' };
+const READERS = { logs: 'Logs', terminal: 'Terminal' };
 
 const readers = (kind, id, names) => names.filter(Boolean).map((name) =>
   h('a', { key: name, class: 'button', href: `#/${kind}/${id}/${name}` }, READERS[name]));
@@ -161,5 +161,5 @@ export function details(kind, id, more) {
     return reader(kind, id, more);
   }
   const shown = { service, task, node, stack }[kind];
-  return [back, shown ? shown(id) : h('p', { class: 'empty' }, 'There is nothing at this address.')].flat();
+  return [back, shown ? shown(id) : h('p', { class: 'empty' }, 'Page not found.')].flat();
 }

@@ -51,8 +51,8 @@ class LogView {
     this.waiting = [];
     this.end = new AbortController();
     this.field = document.createElement('input');
-    Object.assign(this.field, { type: 'search', placeholder: 'Find in the log', oninput: () => this.find(this.field.value) });
-    this.field.setAttribute('aria-label', 'Find in the log');
+    Object.assign(this.field, { type: 'search', placeholder: 'Search logs', oninput: () => this.find(this.field.value) });
+    this.field.setAttribute('aria-label', 'Search logs');
     this.counted = document.createElement('span');
     this.counted.className = 'quiet';
     this.counted.setAttribute('role', 'status');
@@ -61,7 +61,7 @@ class LogView {
     this.list.tabIndex = 0;
     this.list.setAttribute('role', 'log');
     this.list.setAttribute('aria-live', 'off');
-    this.list.setAttribute('aria-label', 'Lines of the log');
+    this.list.setAttribute('aria-label', 'Log lines');
     const head = document.createElement('div');
     head.className = 'search';
     head.append(this.field, this.counted);
@@ -77,7 +77,7 @@ class LogView {
     const wanted = { stdout: 1, stderr: 1, follow: 1, timestamps: 1, details: 1, tail: TAIL };
     try {
       await stream(this.path, wanted, this.end.signal, cut);
-      this.note('The log ends here.');
+      this.note('End of logs.');
     } catch (error) {
       error.name === 'AbortError' || this.note(error.message);
     }

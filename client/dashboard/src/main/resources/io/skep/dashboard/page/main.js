@@ -39,7 +39,7 @@ function summary() {
     return h('p', { class: 'summary trouble', role: 'alert' }, cluster.trouble);
   }
   if (!cluster.ready) {
-    return h('p', { class: 'summary' }, 'Looking …');
+    return h('p', { class: 'summary' }, 'Loading …');
   }
   const nodes = [...cluster.nodes.values()];
   const away = nodes.filter((node) => node.Status.State !== 'ready');
@@ -50,8 +50,8 @@ function summary() {
     wanted += replicas(service).wanted;
   });
   return h('p', { class: 'summary' },
-    count(nodes.length, 'board'), ...(away.length ? [', ', h('a', { href: `#/node/${away[0].ID}` }, `${away.length} away`)] : []), ' · ',
-    running === wanted ? `all ${count(wanted, 'task')} run` : h('strong', {}, `${running} of ${count(wanted, 'task')} run`));
+    count(nodes.length, 'node'), ...(away.length ? [', ', h('a', { href: `#/node/${away[0].ID}` }, `${away.length} not ready`)] : []), ' · ',
+    running === wanted ? `${count(wanted, 'task')} running` : h('strong', {}, `${running} of ${count(wanted, 'task')} running`));
 }
 
 const link = (address, text, kinds, kind) =>
@@ -63,9 +63,9 @@ function draw() {
   fill(bar, [
     h('a', { class: 'mark', href: '#/' }, 'Skep'),
     summary(),
-    h('nav', { 'aria-label': 'Parts' },
+    h('nav', { 'aria-label': 'Sections' },
       link('#/', 'Services', ['', 'service', 'task', 'stack', 'node'], kind),
-      link('#/things', 'Networks and data', ['things'], kind)),
+      link('#/things', 'Resources', ['things'], kind)),
   ]);
   if (!cluster.ready) {
     return;
@@ -75,13 +75,13 @@ function draw() {
     fill(book, [
       h('div', { key: 'search', class: 'search' },
         h('input', {
-          type: 'search', placeholder: 'Find a service', 'aria-label': 'Find a service by name or image', value: search,
+          type: 'search', placeholder: 'Search services', 'aria-label': 'Search services by name or image', value: search,
           oninput: (event) => { search = event.target.value; changed(); },
         })),
       services(search),
     ]);
   } else if (!pages.details) {
-    fill(book, [h('p', { key: 'coming' }, 'Looking …')]);
+    fill(book, [h('p', { key: 'coming' }, 'Loading …')]);
   } else if (kind === 'things') {
     fill(book, [pages.things()]);
   } else {

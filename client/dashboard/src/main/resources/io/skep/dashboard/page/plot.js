@@ -32,10 +32,10 @@ function plot(name, values, write) {
   const most = Math.max(...known);
   const now = known.at(-1);
   return h('figure', { key: name, class: 'plot' },
-    h('figcaption', {}, name, h('b', {}, write(now)), h('span', { class: 'quiet' }, `most ${write(most)}`)),
+    h('figcaption', {}, name, h('b', {}, write(now)), h('span', { class: 'quiet' }, `peak ${write(most)}`)),
     h('svg', {
       viewBox: `0 0 ${values.length - 1} ${HEIGHT}`, preserveAspectRatio: 'none', role: 'img',
-      'aria-label': `${name} in the last hour: now ${write(now)}, at most ${write(most)}`,
+      'aria-label': `${name} in the last hour: now ${write(now)}, peak ${write(most)}`,
     }, h('path', { d: path(values, most || 1) })));
 }
 
@@ -47,8 +47,8 @@ export function plots(key) {
   }
   const steps = Math.max(STEPS_MIN, STEPS - values.memory.findIndex((value) => !Number.isNaN(value)));
   const minutes = Math.round(steps / STEPS_A_MINUTE);
-  return h('section', { key: 'plots', class: 'plots', 'aria-label': 'The last hour' },
-    plot('Processors', values.cores.slice(-steps), (value) => `${cores(value)} cores`),
+  return h('section', { key: 'plots', class: 'plots', 'aria-label': 'Resource usage in the last hour' },
+    plot('CPU', values.cores.slice(-steps), (value) => `${cores(value)} cores`),
     plot('Memory', values.memory.slice(-steps), bytes),
     h('p', { class: 'quiet axis', 'aria-hidden': 'true' }, h('span', {}, `${minutes} min ago`), h('span', {}, 'now')));
 }

@@ -35,7 +35,7 @@ function row(service) {
     h('th', { scope: 'row' },
       h('a', { href: `#/service/${service.ID}` }, shortName(service)),
       update && h('span', { class: 'update' }, `${update.word}, ${update.done} of ${update.of}`)),
-    h('td', { class: 'figure' }, h('span', { 'aria-label': `${running} of ${wanted} run` }, `${running}/${wanted}`)),
+    h('td', { class: 'figure' }, h('span', { 'aria-label': `${running} of ${wanted} running` }, `${running}/${wanted}`)),
     h('td', { class: 'image' }, image(service.Spec.TaskTemplate.ContainerSpec?.Image)),
     h('td', { class: 'ports' }, ports)),
   reason && h('tr', { key: `${service.ID} reason`, class: 'note' }, h('td', { colspan: '4', class: 'reason' }, reason))];
@@ -50,15 +50,15 @@ export function services(search, stack) {
   all.forEach((service) => stacks.set(stackOf(service), [...(stacks.get(stackOf(service)) ?? []), service]));
   const names = [...stacks.keys()].sort((a, b) => (a === '' ? 1 : b === '' ? -1 : a.localeCompare(b)));
   if (!cluster.services.size) {
-    return h('p', { class: 'empty' }, 'No services yet. Make the first one with ', h('code', {}, 'docker service create'), ' or ', h('code', {}, 'docker stack deploy'), '.');
+    return h('p', { class: 'empty' }, 'No services yet. Create one with ', h('code', {}, 'docker service create'), ' or ', h('code', {}, 'docker stack deploy'), '.');
   }
   if (!all.length) {
-    return h('p', { class: 'empty' }, 'No service has that in its name or image.');
+    return h('p', { class: 'empty' }, 'No service name or image matches your search.');
   }
   return h('table', { class: 'services', 'aria-label': 'Services' },
     h('thead', {}, h('tr', {},
       h('th', { scope: 'col' }, 'Service'),
-      h('th', { scope: 'col', class: 'figure' }, 'Run'),
+      h('th', { scope: 'col', class: 'figure' }, 'Replicas'),
       h('th', { scope: 'col', class: 'image' }, 'Image'),
       h('th', { scope: 'col', class: 'ports' }, 'Ports'))),
     names.map((name) => h('tbody', { key: name || ' ' },

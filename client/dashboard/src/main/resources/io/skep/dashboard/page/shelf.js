@@ -5,7 +5,7 @@ import { h } from './dom.js';
 import { current } from './usage.js';
 import { ago, bytes, count, platform } from './words.js';
 
-const WORDS = { running: 'runs', coming: 'is coming', failed: 'failed', leaving: 'is stopping', over: 'is done' };
+const WORDS = { running: 'is running', coming: 'is starting', failed: 'failed', leaving: 'is stopping', over: 'has finished' };
 
 /** Cells of one service stand side by side, services of one stack too. */
 function inOrder(tasks) {
@@ -28,7 +28,7 @@ function cell(task, chosen, previous) {
     href: `#/task/${task.id}`,
     class: `cell ${again ? 'again' : feeling}${chosen.task === task.id ? ' chosen' : ''}${apart ? ' apart' : ''}`,
     'data-service': task.service,
-    'aria-label': `${name} ${again ? 'failed and comes again' : WORDS[feeling]}`,
+    'aria-label': `${name} ${again ? 'is restarting after a failure' : WORDS[feeling]}`,
     title: `${name}: ${task.error || task.state}`,
     // One stop for the Tab key on each board; arrows go on from there.
     tabindex: previous ? '-1' : '0',
@@ -85,7 +85,7 @@ function board(node, chosen) {
 function makeBoard(node, chosen, tasks) {
   const state = stateOf(node);
   const name = nodeName(node.ID);
-  const leads = node.ManagerStatus ? (node.ManagerStatus.Leader ? 'leads' : 'manager') : '';
+  const leads = node.ManagerStatus ? (node.ManagerStatus.Leader ? 'leader' : 'manager') : '';
   return h('li', { key: node.ID, class: `board ${state || 'ready'}${chosen.node === node.ID ? ' chosen' : ''}` },
     h('div', { class: 'who' },
       h('a', { class: 'name', href: `#/node/${node.ID}` }, name),
@@ -104,9 +104,9 @@ function unplaced(chosen) {
   const oldest = tasks.reduce((a, b) => (a.created < b.created ? a : b));
   return h('li', { key: 'none', class: 'board none' },
     h('div', { class: 'who' },
-      h('span', { class: 'name' }, 'No board'),
-      h('span', { class: 'quiet' }, `waits for ${ago(oldest.created)}`)),
-    h('div', { class: 'comb', role: 'group', 'aria-label': `${count(tasks.length, 'task')} that no board has taken` }, cells(tasks, chosen)),
+      h('span', { class: 'name' }, 'Unscheduled'),
+      h('span', { class: 'quiet' }, `pending for ${ago(oldest.created)}`)),
+    h('div', { class: 'comb', role: 'group', 'aria-label': `${count(tasks.length, 'task')} not assigned to a node` }, cells(tasks, chosen)),
     h('p', { class: 'load' }, h('a', { href: `#/service/${oldest.service}` }, 'Why?')));
 }
 
@@ -118,7 +118,7 @@ export function shelf(chosen) {
     h('ul', { class: `boards ${cluster.tasks.size > 600 ? 'small' : cluster.tasks.size > 150 ? 'middle' : 'large'}${nodes.length > 12 ? ' many' : ''}`, onkeydown: walk }, unplaced(chosen), nodes.map((node) => board(node, chosen))),
     h('p', { class: 'legend', 'aria-hidden': 'true' },
       ['running', 'coming', 'again', 'failed', 'leaving'].map((word) =>
-        h('span', { key: word }, h('i', { class: `cell ${word}` }), { again: 'again after a failure', leaving: 'stopping' }[word] ?? word))),
+        h('span', { key: word }, h('i', { class: `cell ${word}` }), { coming: 'starting', again: 'restarting after a failure', leaving: 'stopping' }[word] ?? word))),
   ];
 }
 

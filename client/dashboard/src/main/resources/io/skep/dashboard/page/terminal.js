@@ -74,7 +74,7 @@ class TerminalView {
     this.input = document.createElement('textarea');
     Object.assign(this.input, { autocapitalize: 'off', autocomplete: 'off', spellcheck: false, rows: 1 });
     this.input.setAttribute('autocorrect', 'off');
-    this.input.setAttribute('aria-label', 'Terminal. Shift and Escape leave it.');
+    this.input.setAttribute('aria-label', 'Terminal. Press Shift+Escape to leave it.');
     this.view.setAttribute('aria-hidden', 'true');
     this.view.append(this.past, this.lines);
     this.state = document.createElement('p');
@@ -151,7 +151,7 @@ class TerminalView {
       return;
     }
     const { ExitCode: code } = await get(`exec/${encodeURIComponent(this.id)}/json`).catch(() => ({}));
-    this.ended(code ? `The shell ended with ${code}.` : 'The shell ended.');
+    this.ended(code ? `The shell exited with code ${code}.` : 'The shell exited.');
   }
 
   ended(text) {
@@ -161,7 +161,7 @@ class TerminalView {
     this.state.textContent = `${text} `;
     const again = document.createElement('button');
     again.type = 'button';
-    again.textContent = 'Open another';
+    again.textContent = 'Open a new shell';
     again.onclick = () => {
       this.screen.reset();
       this.drawn = [];
@@ -338,4 +338,4 @@ export const terminal = (task) => task ? h('div', {
     const view = new TerminalView(node, task);
     node.leave = () => view.leave();
   },
-}) : h('p', { key: 'terminal', class: 'empty' }, 'This task is not there any more.');
+}) : h('p', { key: 'terminal', class: 'empty' }, 'This task no longer exists.');

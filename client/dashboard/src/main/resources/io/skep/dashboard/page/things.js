@@ -7,7 +7,7 @@ import { ago } from './words.js';
 
 const KINDS = [
   { title: 'Networks', path: 'networks', list: (answer) => answer.filter((each) => each.Scope === 'swarm'), name: (each) => each.Name, note: (each) => [each.Driver, each.IPAM?.Config?.[0]?.Subnet].filter(Boolean).join(', '), made: (each) => each.Created },
-  { title: 'Volumes here', path: 'volumes', list: (answer) => answer.Volumes ?? [], name: (each) => each.Name, note: (each) => each.Driver, made: (each) => each.CreatedAt },
+  { title: 'Volumes on this node', path: 'volumes', list: (answer) => answer.Volumes ?? [], name: (each) => each.Name, note: (each) => each.Driver, made: (each) => each.CreatedAt },
   { title: 'Secrets', path: 'secrets', list: (answer) => answer, name: (each) => each.Spec.Name, note: () => '', made: (each) => each.CreatedAt },
   { title: 'Configs', path: 'configs', list: (answer) => answer, name: (each) => each.Spec.Name, note: () => '', made: (each) => each.CreatedAt },
 ];
@@ -40,6 +40,6 @@ export function things() {
         .map((each) => h('tr', { key: each.ID ?? each.Id ?? each.Name },
           h('th', { scope: 'row' }, kind.name(each)),
           h('td', { class: 'quiet' }, kind.note(each)),
-          h('td', { class: 'figure quiet' }, kind.made(each) && `${ago(kind.made(each))} old`))))));
+          h('td', { class: 'figure quiet' }, kind.made(each) && `created ${ago(kind.made(each))} ago`))))));
   }));
 }

@@ -75,7 +75,7 @@ async function ask(task) {
   try {
     stats = await get(`containers/${task.container}/stats`, { stream: false, 'one-shot': true });
   } catch (error) {
-    if (error.status === 404 && /stock Docker/.test(error.message)) {
+    if (error.status === 404 && /runs (a stock )?Docker Engine/.test(error.message)) {
       silent.set(task.node, step + SILENT_STEPS);
     }
     return;

@@ -14,10 +14,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * skepd's command line, which is dockerd's where the meaning is the same, and is read by the same rules: a value
- * follows its flag after {@code =} or as the next word, and short flags without one can stand together.
+ * Parses skepd's command line. Flags match dockerd's where the meaning is the same, and follow the same syntax: a value
+ * follows its flag after {@code =} or as the next argument, and short boolean flags can be combined.
  *
- * <p>It is read without a library, as every start waits for it.
+ * <p>No library is used, because parsing delays every start.
  */
 public final class Arguments {
     private static final int USAGE_COLUMNS = 110;
@@ -47,7 +47,7 @@ public final class Arguments {
             } else if (word.startsWith("-") && word.length() > 1 && !word.equals("--")) {
                 parsed.readShort(word, words);
             } else {
-                throw ConfigurationException.usage("skepd takes only flags, so \"" + word + "\" is one word too many");
+                throw ConfigurationException.usage("unexpected argument \"" + word + "\": skepd accepts only flags");
             }
         }
         return parsed;
@@ -112,12 +112,12 @@ public final class Arguments {
         throw ConfigurationException.usage("unknown flag " + name + "; "
                 + (name.startsWith("--")
                         ? "did you mean " + Nearest.to(name, Flag.ALL.stream().map(Flag::name)) + "?"
-                        : "skepd --help lists those there are"));
+                        : "see skepd --help"));
     }
 
     private static String next(Flag flag, Iterator<String> more) {
         if (!more.hasNext()) {
-            throw ConfigurationException.usage("flag " + flag.name() + " needs a value: " + flag.placeholder());
+            throw ConfigurationException.usage("flag " + flag.name() + " requires a value: " + flag.placeholder());
         }
         return more.next();
     }
@@ -134,25 +134,36 @@ public final class Arguments {
                 throw ConfigurationException.usage("flag " + flag.name() + ": \"" + value + "\": " + e.getReason());
             }
         } else if (!value.equals("true")) {
-            throw ConfigurationException.usage("flag " + flag.name() + " takes no value");
+            throw ConfigurationException.usage("flag " + flag.name() + " does not take a value");
         }
     }
 
     /** Returns the text of {@code --help}. */
     public static String usage() {
         StringBuilder text = new StringBuilder("""
-                A node of a swarm, driven by the docker command line.
+                Usage: skepd [OPTIONS]
 
-                Usage: skepd [FLAGS]
+                The Skep daemon: runs containers and a swarm node, and serves the Docker Engine API.
 
-                Flags (those marked * may be repeated):
+                Options:
                 """);
-        Flag.ALL.stream().sorted(Comparator.comparing(Flag::name)).forEach(flag -> describe(flag, text));
-        return text.append("\nThe same can be set in the configuration file: see docs/configuration.md.\n")
+        Map<Key, List<Settings.Row>> defaults = Settings.resolved(Map.of(), Map.of(), Surroundings.ofThisProcess(false))
+                .rows();
+        Flag.ALL.stream()
+                .sorted(Comparator.comparing(Flag::name))
+                .forEach(flag -> describe(flag, defaultOf(flag, defaults), text));
+        return text.append("\nThese options can also be set in the configuration file: see docs/configuration.md.\n")
                 .toString();
     }
 
-    private static void describe(Flag flag, StringBuilder text) {
+    /** Returns the suffix that shows a flag's default. As in dockerd's help, empty, false and 0 are omitted. */
+    private static String defaultOf(Flag flag, Map<Key, List<Settings.Row>> defaults) {
+        List<Settings.Row> rows = flag.key() == null ? List.of() : defaults.getOrDefault(flag.key(), List.of());
+        String value = rows.isEmpty() ? "" : rows.getFirst().value();
+        return Set.of("", "false", "0").contains(value) ? "" : " (default: " + value + ")";
+    }
+
+    private static void describe(Flag flag, String suffix, StringBuilder text) {
         int start = text.length();
         text.append("  ").append(flag.label());
         if (text.length() - start >= USAGE_DESCRIPTION_COLUMN) {
@@ -161,7 +172,7 @@ public final class Arguments {
         }
         text.repeat(' ', USAGE_DESCRIPTION_COLUMN - (text.length() - start));
         String separator = "";
-        for (String word : flag.description().split(" ", -1)) {
+        for (String word : (flag.description() + suffix).split(" ", -1)) {
             if (text.length() - start + separator.length() + word.length() > USAGE_COLUMNS) {
                 text.append('\n');
                 start = text.length();

@@ -12,15 +12,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * All that skepd can be told, checked and complete; see docs/configuration.md for what each means.
+ * The complete, validated configuration of skepd. See docs/configuration.md for each setting.
  *
- * @param pidFile none when {@code --pidfile ""} asks for none
- * @param socketGroup group that owns the unix sockets
- * @param groupChosen whether somebody named the group, so that its absence is a mistake rather than a difference of
- *     machines
+ * @param pidFile empty for {@code --pidfile ""}
+ * @param socketGroup the group that owns the Unix sockets
+ * @param groupChosen whether the group was set explicitly, in which case it is an error if it does not exist
  * @param labels in the order given
- * @param auditSyslog where else the audit log goes, or empty
- * @param shutdownTimeout none waits without limit
+ * @param auditSyslog the syslog address that also receives the audit log, or empty
+ * @param shutdownTimeout empty for no limit
  */
 public record Configuration(
         List<Host> hosts,
@@ -47,7 +46,7 @@ public record Configuration(
         nodeGenericResources = List.copyOf(nodeGenericResources);
     }
 
-    /** Returns this configuration with what may change while the daemon runs taken from another. */
+    /** Returns this configuration with the reloadable settings of another. */
     public Configuration reloaded(Configuration next) {
         return new Configuration(
                 hosts,
@@ -70,7 +69,7 @@ public record Configuration(
                 engine);
     }
 
-    /** How {@code tcp://} is secured. */
+    /** The TLS mode of {@code tcp://} listeners. */
     public enum TlsMode {
         /** No TLS: whoever connects has full control. */
         OFF,
@@ -80,17 +79,17 @@ public record Configuration(
         MUTUAL
     }
 
-    /** The files are used only when the mode asks for them. */
+    /** TLS settings. The files are read only if the mode requires them. */
     public record Tls(TlsMode mode, Path caCertificates, Path certificate, Path key) {}
 
     /**
-     * How this node meets its swarm.
+     * Swarm settings.
      *
-     * @param defaultAdvertiseAddress an address or the name of an interface, or empty
-     * @param advertiseAddress an address or the name of an interface to advertise from the next start on, whatever was
-     *     advertised before, or empty
-     * @param managers further addresses of managers
-     * @param dockerDataRoot of a Docker Engine on this machine that is to reach the cluster's registry
+     * @param defaultAdvertiseAddress an address or interface name, or empty
+     * @param advertiseAddress an address or interface name that replaces the stored advertise address at the next
+     *     start, or empty
+     * @param managers additional manager addresses
+     * @param dockerDataRoot the data-root of a Docker Engine on this host that should reach the cluster's registry
      */
     public record Swarm(
             String defaultAdvertiseAddress,
@@ -103,10 +102,10 @@ public record Configuration(
     }
 
     /**
-     * Whom this node answers for names.
+     * LAN DNS settings.
      *
-     * @param domain below which names are, in lower case; empty when nobody is answered
-     * @param clients further ones than those of private networks
+     * @param domain the DNS domain in lower case; empty if LAN DNS is disabled
+     * @param clients the subnets that may query, in addition to private networks
      */
     public record Lan(String domain, List<Subnet> clients) {
         public Lan {
@@ -115,15 +114,15 @@ public record Configuration(
     }
 
     /**
-     * What runs the containers of this node.
+     * Container engine settings.
      *
      * @param wanted whether this node runs containers
-     * @param containerd socket of a containerd that is there, or empty for one of its own
-     * @param runtimes programs by name, runc among them, each with its arguments behind it
-     * @param defaultRuntime one of their names, crun, or empty for what is installed
-     * @param cgroupParent parent of the cgroups of containers that name none, or empty
-     * @param containers what containers are like where their users say nothing
-     * @param buildCacheBytes room for what builds keep
+     * @param containerd the socket of an existing containerd, or empty to start a managed one
+     * @param runtimes OCI runtime commands with their arguments, by name; includes runc
+     * @param defaultRuntime a runtime name, crun, or empty to detect one
+     * @param cgroupParent the default parent cgroup of containers, or empty
+     * @param containers the default container settings
+     * @param buildCacheBytes the size limit of the build cache
      */
     public record Engine(
             boolean wanted,
@@ -140,7 +139,7 @@ public record Configuration(
         }
     }
 
-    /** Levels from the most to the least talkative; the daemon itself never logs above error. */
+    /** Log levels, from most to least verbose. The daemon never logs above error. */
     public enum LogLevel {
         TRACE,
         DEBUG,
@@ -155,16 +154,16 @@ public record Configuration(
     }
 
     /**
-     * What is logged.
+     * Logging settings.
      *
-     * @param level after {@code debug} had its say
+     * @param level the effective level, including the effect of {@code debug}
      */
     public record Log(LogLevel level, LogFormat format) {}
 
     /**
-     * An address with a port.
+     * A host and port.
      *
-     * @param address a name or an IP address without brackets
+     * @param address a host name, or an IP address without brackets
      */
     public record Endpoint(String address, int port) {
         @Override

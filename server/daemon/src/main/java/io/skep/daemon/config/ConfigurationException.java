@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Mistakes in what the user wrote, each told in one line that names the place, the reason and the way out. */
+/** One or more configuration errors, each on one line with its location, reason and fix. */
 public final class ConfigurationException extends RuntimeException {
     private final boolean usage;
     private final @Nullable Key key;

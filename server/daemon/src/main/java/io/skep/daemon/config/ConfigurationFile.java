@@ -23,9 +23,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The strict reader of {@code daemon.json}. Every key must be known and of its type; all that are not are told at once.
- * As with Docker, an empty file holds no settings, and an empty string and null count as not set: Docker's documented
- * example is full of them.
+ * A strict reader for {@code daemon.json}. Unknown keys and wrong types are errors, and all of them are reported
+ * together. As in Docker, an empty file has no settings, and an empty string or null counts as unset; Docker's
+ * documented example relies on that.
  */
 final class ConfigurationFile {
     /** More than any real file has; whoever points {@code --config-file} at something else learns so at once. */
@@ -60,16 +60,16 @@ final class ConfigurationFile {
             // It may be a pipe, which has no size.
             bytes = in.readNBytes(MAXIMUM_BYTES + 1);
             if (bytes.length > MAXIMUM_BYTES) {
-                throw ConfigurationException.value(path + ": more than " + MAXIMUM_BYTES
-                        + " bytes, so this is no configuration file; check --config-file");
+                throw ConfigurationException.value(path + ": too large for a configuration file (limit: "
+                        + MAXIMUM_BYTES + " bytes); check --config-file");
             }
         } catch (NoSuchFileException e) {
             throw ConfigurationException.value(
-                    path + ": there is no such configuration file; create it or check --config-file");
+                    path + ": configuration file not found; create it or check --config-file");
         } catch (AccessDeniedException e) {
-            throw ConfigurationException.value(path + ": may not be read by this user; check its owner and mode");
+            throw ConfigurationException.value(path + ": permission denied; check the file's owner and mode");
         } catch (IOException e) {
-            throw ConfigurationException.value(path + ": cannot be read: " + e.getMessage());
+            throw ConfigurationException.value("failed to read " + path + ": " + e.getMessage());
         }
         return parse(path, bytes);
     }
@@ -92,7 +92,7 @@ final class ConfigurationFile {
             return file;
         }
         if (!(document instanceof Json.Members(Position _, List<Json.Member> members))) {
-            throw file.mistake(document.position(), "the file must hold one JSON object, not " + document.typeName());
+            throw file.mistake(document.position(), "the file must contain a JSON object, not " + document.typeName());
         }
         List<ConfigurationException> mistakes = new ArrayList<>();
         for (Json.Member member : members) {
@@ -275,9 +275,9 @@ final class ConfigurationFile {
                 default ->
                     throw mistake(
                             member.position(),
-                            "an element of \"" + key.key
-                                    + "\" has a \"base\" (string) and a \"size\" (number), not \""
-                                    + member.name() + "\" as " + member.value().typeName());
+                            "each element of \"" + key.key
+                                    + "\" must have \"base\" (a string) and \"size\" (a number), not \"" + member.name()
+                                    + "\" as " + member.value().typeName());
             };
             parts.add(member.name() + "=" + value);
         }
@@ -286,7 +286,7 @@ final class ConfigurationFile {
 
     /**
      * Returns the size that {@code builder.gc} gives the cache, by any of the names that Docker has for it. Of several
-     * rules the one with the most room counts; what a part of the disk is called for has no meaning here.
+     * rules the largest size wins; percentages of the disk are ignored.
      */
     private Optional<String> buildCache(Json builder) {
         List<String> sizes = new ArrayList<>();
@@ -342,9 +342,7 @@ final class ConfigurationFile {
                     }
                 }
                 case "runtimeType", "options" ->
-                    throw mistake(
-                            member.position(),
-                            "a runtime is a program with a \"path\", as runc is one; Skep has no other kind");
+                    throw mistake(member.position(), "only runc-compatible runtimes with a \"path\" are supported");
                 default -> {}
             }
         }

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What containers are like where their users say nothing, from the keys that dockerd has for it. */
+/** Resolves the default container settings from dockerd's configuration keys. */
 final class ContainerDefaults {
     private static final String LOG_DRIVER = "json-file";
     private static final Pattern ULIMIT = Pattern.compile("([a-z]+)=(-?[0-9]{1,18})(?::(-?[0-9]{1,18}))?");
@@ -47,7 +47,7 @@ final class ContainerDefaults {
                 Key.DEFAULT_ULIMITS, text -> defaults.getResourcesBuilder().addUlimits(ulimit(text)));
         String size = settings.text(Key.DEFAULT_SHM_SIZE, "64m", text -> {
             if (ByteSizes.parse(text) == 0) {
-                throw new IllegalArgumentException("more than 0 is wanted");
+                throw new IllegalArgumentException("expected a size greater than 0");
             }
         });
         defaults.setShmSize(ByteSizes.parse(size));
@@ -69,8 +69,8 @@ final class ContainerDefaults {
     private String oneOf(Key key, String standard, Set<String> values) {
         return settings.text(key, standard, text -> {
             if (!text.isEmpty() && !values.contains(text)) {
-                throw new IllegalArgumentException(
-                        String.join(" or ", values.stream().sorted().toList()) + " is wanted");
+                throw new IllegalArgumentException("expected "
+                        + String.join(" or ", values.stream().sorted().toList()));
             }
         });
     }
@@ -79,7 +79,7 @@ final class ContainerDefaults {
     static String[] option(String text) {
         int equals = text.indexOf('=');
         if (equals < 1) {
-            throw new IllegalArgumentException("OPTION=VALUE is wanted");
+            throw new IllegalArgumentException("expected OPTION=VALUE");
         }
         return new String[] {text.substring(0, equals), text.substring(equals + 1)};
     }
@@ -87,12 +87,12 @@ final class ContainerDefaults {
     private static Ulimit ulimit(String text) {
         Matcher matcher = ULIMIT.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("NAME=SOFT:HARD is wanted, such as nofile=1024:65536");
+            throw new IllegalArgumentException("expected NAME=SOFT:HARD, such as nofile=1024:65536");
         }
         long soft = Long.parseLong(matcher.group(2));
         long hard = matcher.group(3) == null ? soft : Long.parseLong(matcher.group(3));
         if (hard >= 0 && soft > hard) {
-            throw new IllegalArgumentException("the soft limit is above the hard one");
+            throw new IllegalArgumentException("the soft limit exceeds the hard limit");
         }
         return Ulimit.newBuilder()
                 .setName(matcher.group(1))
@@ -109,17 +109,18 @@ final class ContainerDefaults {
         Path file = Path.of(text);
         try {
             if (Files.size(file) > PROFILE_BYTES_MAX) {
-                throw new IllegalArgumentException("more than " + PROFILE_BYTES_MAX + " bytes are no seccomp profile");
+                throw new IllegalArgumentException(
+                        "too large for a seccomp profile (limit: " + PROFILE_BYTES_MAX + " bytes)");
             }
             return Files.readString(file);
         } catch (NoSuchFileException e) {
-            throw new IllegalArgumentException("there is no such file, nor is it builtin or unconfined", e);
+            throw new IllegalArgumentException("file not found; expected a profile file, builtin or unconfined", e);
         } catch (CharacterCodingException e) {
             throw new IllegalArgumentException("the profile is not UTF-8 text", e);
         } catch (AccessDeniedException e) {
             throw new IllegalArgumentException("failed to read the profile: permission denied", e);
         } catch (IOException e) {
-            throw new IllegalArgumentException("the profile cannot be read: " + e.getMessage(), e);
+            throw new IllegalArgumentException("failed to read the profile: " + e.getMessage(), e);
         }
     }
 }

@@ -6,11 +6,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One flag of skepd's command line.
+ * A command line flag of skepd.
  *
- * @param shortName the form of one letter, such as {@code -H}, or empty
- * @param placeholder stands for the value in the help; empty for a flag that may be there without one
- * @param key what it sets, or null when it is about the program itself
+ * @param shortName the one-letter form, such as {@code -H}, or empty
+ * @param placeholder the value's label in the help; empty if the flag needs no value
+ * @param key the configuration key that it sets, or null for flags such as {@code --help}
  */
 record Flag(
         String shortName,
@@ -18,16 +18,16 @@ record Flag(
         String placeholder,
         String description,
         @Nullable Key key) {
-    static final Flag HELP = new Flag("-h", "--help", "", "print this and exit", null);
+    static final Flag HELP = new Flag("-h", "--help", "", "print this help and exit", null);
     static final Flag VERSION = new Flag("-v", "--version", "", "print the version and exit", null);
     static final Flag VALIDATE = new Flag(
-            "", "--validate", "", "check the configuration, print it with where each value came from, exit", null);
+            "", "--validate", "", "validate the configuration, print each setting with its source, and exit", null);
     static final Flag CONFIG_FILE = new Flag(
             "",
             "--config-file",
             "FILE",
-            "configuration file; without it "
-                    + Surroundings.ofThisProcess(false).defaultConfigurationFile() + " is read if it is there",
+            "configuration file (default: " + Surroundings.ofThisProcess(false).defaultConfigurationFile()
+                    + ", if it exists)",
             null);
     static final List<Flag> ALL = Stream.concat(
                     Stream.of(HELP, VERSION, VALIDATE, CONFIG_FILE),
@@ -36,7 +36,7 @@ record Flag(
                                     key.shortFlag,
                                     key.flag,
                                     key.placeholder,
-                                    (key.isList() ? "* " : "") + key.description,
+                                    key.description + (key.isList() ? " (repeatable)" : ""),
                                     key)))
             .toList();
 
@@ -44,8 +44,8 @@ record Flag(
         return !placeholder.isEmpty();
     }
 
-    /** Returns what the help says of it in its first column. */
+    /** Returns the first column of the flag's help entry. */
     String label() {
-        return (shortName.isEmpty() ? "    " : shortName + ", ") + name + (needsValue() ? "=" + placeholder : "");
+        return (shortName.isEmpty() ? "    " : shortName + ", ") + name + (needsValue() ? " " + placeholder : "");
     }
 }

@@ -8,13 +8,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of dockerd (20.10 to 29) that Skep has not. What changes nothing for Skep is accepted, so that a file from a
- * board with Docker can stay as it is; all else is refused by name, as a setting that does nothing misleads.
+ * A dockerd option (20.10 to 29) that Skep does not have. Values that make no difference to Skep are accepted, so an
+ * existing daemon.json keeps working. Any other value is rejected with an error that names the option, because a
+ * silently ignored setting misleads.
  *
- * @param key its name in the file, or null where dockerd has only the flag
- * @param flags its flags, or empty where dockerd has only the key
- * @param harmless what changes nothing, besides what dockerd takes for not set: an empty text, list or object, false, 0
- * @param hint why it changes nothing, or what to do instead
+ * @param key its name in daemon.json, or null if dockerd has only the flag
+ * @param flags its flags, or empty if dockerd has only the key
+ * @param harmless the accepted values, besides those that dockerd treats as unset: an empty string, array or object,
+ *     false and 0
+ * @param hint why it has no effect, or what to use instead
  */
 record ForeignKey(@Nullable String key, List<String> flags, Pattern harmless, String hint) {
     private static final Pattern NOTHING = Pattern.compile("(?!)");
@@ -32,45 +34,41 @@ record ForeignKey(@Nullable String key, List<String> flags, Pattern harmless, St
             "--selinux-enabled");
 
     private static final String CONTAINERS =
-            "Skep's engine has no such default; set it for each container or service that needs it";
+            "no daemon-wide default exists; set it on each container or service that needs it";
     /** The one key for which 0 is a value: stop at once. */
     static final String STOP_TIMEOUT = "default-stop-timeout";
 
-    private static final String IMAGES = "Skep's engine has no such setting";
-    private static final String CLUSTER_STORE = "Docker itself removed it; the swarm keeps its own state";
-    private static final String RAFT_TICKS = "Skep chooses the times of its consensus itself; remove it";
-    private static final String NAMESPACES = "Skep has a namespace of its own in containerd";
+    private static final String IMAGES = "Skep has no equivalent setting";
+    private static final String CLUSTER_STORE = "removed from Docker; the swarm stores its own state";
+    private static final String RAFT_TICKS = "Raft timing is not configurable; remove it";
+    private static final String NAMESPACES = "Skep uses its own containerd namespace";
 
     static final List<ForeignKey> ALL = List.of(
-            passed("live-restore", "live-restore", ".*", "containers outlive a stop of skepd anyhow"),
-            passed("experimental", "experimental", ".*", "Skep has no experimental mode: what there is can be used"),
-            passed("feature", "features", ".*", "Skep has no features to switch"),
+            passed("live-restore", "live-restore", ".*", "containers always keep running when skepd stops"),
+            passed("experimental", "experimental", ".*", "Skep has no experimental mode; all features are available"),
+            passed("feature", "features", ".*", "Skep has no feature flags"),
             new ForeignKey(
                     "storage-driver",
                     List.of("-s", "--storage-driver"),
                     Pattern.compile("overlay2?|overlayfs"),
-                    "images and containers are kept with overlayfs; remove it"),
+                    "Skep always uses overlayfs; remove it"),
             passed(
                     "storage-opt",
                     "storage-opts",
                     "overlay2?\\.override_kernel_check=.*",
-                    "the file systems of containers have no options here; remove it"),
+                    "Skep has no storage driver options; remove it"),
             passed(
                     "exec-opt",
                     "exec-opts",
                     "native\\.cgroupdriver=(systemd|cgroupfs)",
-                    "cgroups are made in the way that suits this machine; remove it"),
-            passed("firewall-backend", "firewall-backend", ".*", "Skep filters with nftables, in a table of its own"),
-            passed(
-                    "ip-forward-no-drop",
-                    "ip-forward-no-drop",
-                    ".*",
-                    "Skep never changes the policy of this host's firewall"),
+                    "the cgroup driver is detected automatically; remove it"),
+            passed("firewall-backend", "firewall-backend", ".*", "Skep always uses nftables, with its own table"),
+            passed("ip-forward-no-drop", "ip-forward-no-drop", ".*", "Skep never changes the host's firewall policy"),
             passed(
                     "userland-proxy-path",
                     "userland-proxy-path",
                     ".*",
-                    "published ports are rules of the packet filter, without any such program"),
+                    "ports are published with nftables rules, without a proxy binary"),
             passed("containerd-namespace", "containerd-namespace", ".*", NAMESPACES),
             new ForeignKey(
                     "containerd-plugin-namespace", List.of("--containerd-plugins-namespace"), ANYTHING, NAMESPACES),
@@ -82,46 +80,38 @@ record ForeignKey(@Nullable String key, List<String> flags, Pattern harmless, St
                     STOP_TIMEOUT,
                     "10",
                     "the default is 10 seconds; use --stop-timeout for a container, --stop-grace-period for a service"),
-            passed("init-path", "init-path", ".*", "docker-init, tini or catatonit is taken, whichever is installed"),
-            both("selinux-enabled", "this engine sets no SELinux labels"),
-            both("userns-remap", "containers run in the user namespace of the host"),
+            passed("init-path", "init-path", ".*", "Skep uses docker-init, tini or catatonit, whichever is installed"),
+            both("selinux-enabled", "Skep does not set SELinux labels"),
+            both("userns-remap", "containers run in the host's user namespace"),
             both("cdi-spec-dir", "cdi-spec-dirs", CONTAINERS),
             both("nri-opts", CONTAINERS),
             both("cri-containerd", CONTAINERS),
-            both(
-                    "bridge-accept-fwmark",
-                    "containers are reached by published ports; let marked packets in with rules of your own"),
-            both("allow-direct-routing", "containers are reached by published ports, at the addresses of the host"),
+            both("bridge-accept-fwmark", "use published ports, or accept marked packets with your own firewall rules"),
+            both("allow-direct-routing", "use published ports on the host's addresses"),
             passed(
                     "network-control-plane-mtu",
                     "network-control-plane-mtu",
                     "1500",
-                    "Skep takes the MTU of the link between the nodes; set it there"),
-            both("network-diagnostic-port", "Skep has no such server; see metrics-addr"),
+                    "Skep uses the MTU of the interface between the nodes; set it there"),
+            both("network-diagnostic-port", "Skep has no network diagnostic server; see metrics-addr"),
             both("allow-nondistributable-artifacts", IMAGES),
-            both("api-cors-header", "Docker itself removed it; put a proxy in front of the API if a browser needs it"),
+            both(
+                    "api-cors-header",
+                    "removed from Docker; put a reverse proxy in front of the API if a browser needs it"),
             both(
                     "authorization-plugin",
                     "authorization-plugins",
-                    "Skep loads no plugins; give client certificates only to those who may control the cluster"),
+                    "Skep does not load authorization plugins; use skep access"),
             both("oom-score-adjust", "set OOMScoreAdjust= in the systemd unit"),
-            both("rootless", "run skepd as a user with folders of its own instead"),
-            new ForeignKey(
-                    "graph",
-                    List.of("-g", "--graph"),
-                    NOTHING,
-                    "Docker itself removed it; its name is data-root today"),
-            new ForeignKey(
-                    null,
-                    List.of("-r", "--restart"),
-                    NOTHING,
-                    "Docker itself removed it; services have restart policies"),
+            both("rootless", "run skepd as a non-root user with its own directories instead"),
+            new ForeignKey("graph", List.of("-g", "--graph"), NOTHING, "removed from Docker; use data-root"),
+            new ForeignKey(null, List.of("-r", "--restart"), NOTHING, "removed from Docker; use restart policies"),
             both("swarm-raft-heartbeat-tick", RAFT_TICKS),
             both("swarm-raft-election-tick", RAFT_TICKS),
             both("cluster-store", CLUSTER_STORE),
             both("cluster-store-opt", "cluster-store-opts", CLUSTER_STORE),
             both("cluster-advertise", CLUSTER_STORE),
-            keyOnly("deprecated-key-path", "Docker itself removed it; nodes have certificates of the swarm"));
+            keyOnly("deprecated-key-path", "removed from Docker; nodes are identified by their swarm certificates"));
 
     private static final Map<String, ForeignKey> BY_KEY = new TreeMap<>();
     private static final Map<String, ForeignKey> BY_FLAG = new TreeMap<>();

@@ -1,10 +1,10 @@
 package io.skep.daemon.config;
 
-/** A setting of dockerd that was accepted, as it changes nothing here. */
+/** A dockerd setting that was accepted but has no effect in Skep. */
 record ForeignSetting(ForeignKey key, Source source) {
     @Override
     public String toString() {
         String name = source instanceof Source.Flag flag ? flag.name() : String.valueOf(key.key());
-        return source + ": " + name + " changes nothing: " + key.hint();
+        return source + ": " + name + " has no effect: " + key.hint();
     }
 }

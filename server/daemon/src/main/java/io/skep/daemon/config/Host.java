@@ -5,7 +5,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/** An address from {@code hosts}, in its one canonical form, so that equal ones are seen to be equal. */
+/** A listen address from {@code hosts}, in canonical form so that duplicates compare equal. */
 public sealed interface Host {
     /** A unix socket. */
     record Unix(Path path) implements Host {
@@ -16,9 +16,9 @@ public sealed interface Host {
     }
 
     /**
-     * A TCP port.
+     * A TCP address.
      *
-     * @param address a name, or an IP address without brackets
+     * @param address a host name, or an IP address without brackets
      * @param port 0 to 65535
      */
     record Tcp(String address, int port) implements Host {
@@ -40,9 +40,9 @@ public sealed interface Host {
     }
 
     /**
-     * Sockets that the service manager opened.
+     * Sockets passed by systemd socket activation.
      *
-     * @param which empty for all of them, otherwise a name or a number of a descriptor
+     * @param which a socket name or descriptor number; empty for all sockets
      */
     record Inherited(String which) implements Host {
         @Override
@@ -73,42 +73,42 @@ public sealed interface Host {
             case "tcp" -> tcp(rest, tls ? TLS_PORT : PLAIN_PORT);
             case "npipe" ->
                 throw new IllegalArgumentException(
-                        "Skep does not serve named pipes; use unix:// (it works on Windows, too) or tcp://");
+                        "named pipes are not supported; use unix:// (also available on Windows) or tcp://");
             case "ssh", "http", "https" ->
                 throw new IllegalArgumentException(
-                        scheme + ":// is for clients only; a daemon takes unix://PATH, tcp://HOST:PORT or fd://");
+                        scheme + ":// is for clients only; use unix://PATH, tcp://HOST:PORT or fd://");
             default ->
                 throw new IllegalArgumentException(
-                        "a scheme \"" + scheme + "://\" is unknown; use unix://PATH, tcp://HOST:PORT or fd://");
+                        "unknown scheme \"" + scheme + "://\"; use unix://PATH, tcp://HOST:PORT or fd://");
         };
     }
 
     private static Path absolute(String text) {
         Path path = Path.of(text);
         if (!path.isAbsolute()) {
-            throw new IllegalArgumentException(
-                    "the path of a unix socket must be absolute, as in unix:///run/skep.sock");
+            throw new IllegalArgumentException("expected an absolute socket path, such as unix:///run/skep.sock");
         }
         return path.normalize();
     }
 
     private static Host tcp(String rest, int defaultPort) {
         if (rest.indexOf('/') >= 0 || rest.indexOf('@') >= 0) {
-            throw new IllegalArgumentException("only HOST:PORT may follow tcp://");
+            throw new IllegalArgumentException("expected only HOST:PORT after tcp://");
         }
         URI uri;
         try {
             uri = URI.create("tcp://" + (rest.isEmpty() || rest.startsWith(":") ? "localhost" + rest : rest));
         } catch (IllegalArgumentException _) {
-            throw new IllegalArgumentException("HOST:PORT is wanted, an IPv6 address in brackets");
+            throw new IllegalArgumentException("expected HOST:PORT, with an IPv6 address in brackets");
         }
         String host = uri.getHost();
         if (host == null || uri.getPort() > 65535) {
-            throw new IllegalArgumentException("HOST:PORT is wanted, an IPv6 address in brackets, PORT up to 65535");
+            throw new IllegalArgumentException(
+                    "expected HOST:PORT, with an IPv6 address in brackets and a port up to 65535");
         }
         String address = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
         if (Tcp.ADDRESS_LITERAL.matcher(address).matches() && !isAddress(address)) {
-            throw new IllegalArgumentException("\"" + address + "\" is no IP address");
+            throw new IllegalArgumentException("invalid IP address \"" + address + "\"");
         }
         return new Tcp(address, uri.getPort() < 0 ? defaultPort : uri.getPort());
     }

@@ -2,14 +2,14 @@ package io.skep.daemon.config;
 
 import java.util.List;
 
-/** A JSON value that knows where it stands in its file. */
+/** A JSON value with its position in the source file. */
 sealed interface Json {
     Position position();
 
     /** The name of the value's type, with its article, for messages. */
     String typeName();
 
-    /** A place in a file; line and column count from 1, columns in characters. */
+    /** A position in a file. Lines and columns start at 1; columns count characters. */
     record Position(int line, int column) {}
 
     record Text(Position position, String value) implements Json {
@@ -19,7 +19,7 @@ sealed interface Json {
         }
     }
 
-    /** A number, as it was written. */
+    /** A number, in its original notation. */
     record Numeral(Position position, String value) implements Json {
         @Override
         public String typeName() {
@@ -48,7 +48,7 @@ sealed interface Json {
         }
     }
 
-    /** An object, its members in the order of the file. */
+    /** An object, with its members in file order. */
     record Members(Position position, List<Member> members) implements Json {
         @Override
         public String typeName() {

@@ -7,9 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A reader of RFC 8259 that tells the user where a mistake is: every value carries its line and column, a name that
- * comes twice is an error, and nothing may follow the value. The general reader of the API has neither, and a
- * configuration file is read by people. Nesting is limited to {@link #MAXIMUM_DEPTH}.
+ * An RFC 8259 parser for hand-written files. Unlike the API's JSON reader, it records the line and column of every
+ * value and rejects duplicate keys and trailing data. Nesting is limited to {@link #MAXIMUM_DEPTH}.
  */
 final class JsonParser {
     static final int MAXIMUM_DEPTH = 32;
@@ -25,7 +24,7 @@ final class JsonParser {
         this.text = text;
     }
 
-    /** A mistake in the file's JSON. */
+    /** A JSON syntax error. */
     static final class SyntaxException extends Exception {
         private final transient Position position;
 
@@ -45,14 +44,14 @@ final class JsonParser {
         Json value = parser.value(0);
         parser.skipSpace();
         if (parser.index < parser.text.length()) {
-            throw parser.mistake("nothing may follow the value, but there is " + parser.here());
+            throw parser.mistake("expected the end of the file, found " + parser.here());
         }
         return value;
     }
 
     private Json value(int depth) throws SyntaxException {
         if (depth > MAXIMUM_DEPTH) {
-            throw mistake("nested more than " + MAXIMUM_DEPTH + " deep");
+            throw mistake("nested more than " + MAXIMUM_DEPTH + " levels deep");
         }
         Position position = position();
         return switch (peek()) {
@@ -63,7 +62,7 @@ final class JsonParser {
             case 'f' -> literal("false", new Json.Bool(position, false));
             case 'n' -> literal("null", new Json.Null(position));
             case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> new Json.Numeral(position, number());
-            default -> throw mistake("a value is missing, there is " + here());
+            default -> throw mistake("expected a value, found " + here());
         };
     }
 
@@ -79,13 +78,13 @@ final class JsonParser {
             skipSpace();
             Position at = position();
             if (peek() != '"') {
-                throw mistake("a key in double quotes is missing, there is " + here());
+                throw mistake("expected a key in double quotes, found " + here());
             }
             String name = string();
             Position first = seen.putIfAbsent(name, at);
             if (first != null) {
                 throw new SyntaxException(
-                        at, "\"" + name + "\" is there twice, first in line " + first.line() + "; remove one");
+                        at, "duplicate key \"" + name + "\", first set in line " + first.line() + "; remove one");
             }
             skipSpace();
             expect(':', "after the key \"" + name + "\"");
@@ -125,7 +124,7 @@ final class JsonParser {
                 index++;
                 result.append(escape());
             } else if (c < ' ') {
-                throw mistake("a string does not end: there is " + here());
+                throw mistake("unterminated string: found " + here());
             } else {
                 result.append(c);
                 index++;
@@ -146,7 +145,7 @@ final class JsonParser {
             case 'u' -> unicode();
             default -> {
                 index--;
-                throw mistake("\\" + c + " is no escape; a backslash itself is written \\\\");
+                throw mistake("invalid escape \\" + c + "; write a backslash as \\\\");
             }
         };
     }
@@ -156,7 +155,7 @@ final class JsonParser {
         for (int i = 0; i < 4; i++) {
             int digit = Character.digit(peek(), 16);
             if (digit < 0) {
-                throw mistake("\\u wants four hexadecimal digits, there is " + here());
+                throw mistake("expected four hexadecimal digits after \\u, found " + here());
             }
             value = value * 16 + digit;
             index++;
@@ -188,14 +187,13 @@ final class JsonParser {
             index++;
         }
         if (index == start) {
-            throw mistake("a digit is missing, there is " + here());
+            throw mistake("expected a digit, found " + here());
         }
     }
 
     private Json literal(String word, Json value) throws SyntaxException {
         if (!text.startsWith(word, index)) {
-            throw mistake(
-                    "neither true, false, null, a number, a string, an array nor an object starts with " + here());
+            throw mistake("expected true, false, null, a number, a string, an array or an object, found " + here());
         }
         index += word.length();
         return value;
@@ -216,7 +214,7 @@ final class JsonParser {
 
     private void expect(char c, String context) throws SyntaxException {
         if (!accept(c)) {
-            throw mistake("'" + c + "' " + context + " is missing, there is " + here());
+            throw mistake("expected '" + c + "' " + context + ", found " + here());
         }
     }
 

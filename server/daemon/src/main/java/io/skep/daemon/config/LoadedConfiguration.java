@@ -11,11 +11,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The configuration and the account of where it came from.
+ * The effective configuration and the source of each value.
  *
- * @param file the configuration file that was read, or none
- * @param values all keys in their order, a line for each element of a list
- * @param passed a sentence for each setting of dockerd that was accepted and changes nothing
+ * @param file the configuration file that was read, if any
+ * @param values all keys in order, with one entry per list element
+ * @param passed one message per dockerd setting that was accepted but has no effect
  */
 public record LoadedConfiguration(
         Configuration configuration, Optional<Path> file, List<Value> values, List<String> passed) {
@@ -25,10 +25,10 @@ public record LoadedConfiguration(
     }
 
     /**
-     * A value in effect.
+     * An effective value.
      *
-     * @param text empty when nothing is set
-     * @param sources where it was set, the weakest first
+     * @param text empty if unset
+     * @param sources where it was set, lowest precedence first
      */
     public record Value(String key, String text, List<Source> sources) {
         public Value {

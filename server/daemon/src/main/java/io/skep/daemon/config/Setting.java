@@ -1,8 +1,8 @@
 package io.skep.daemon.config;
 
 /**
- * One value as it was written, and where.
+ * A raw value and its source.
  *
- * @param text the value in the form that the flag of the key takes
+ * @param text the value in the syntax of the key's flag
  */
 record Setting(String text, Source source) {}

@@ -37,15 +37,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values that were written, turned into the typed ones that hold, with the source of each.
+ * Resolves raw settings into a typed configuration and records the source of each value.
  *
- * <p>Precedence: a flag over the file, the file over the environment, that over the default. Lists add up, the file's
- * elements first, and equal elements collapse into one that knows all its sources; of two labels with one key the
- * flag's holds.
+ * <p>Precedence is flag, file, environment, default. Lists are merged, file entries first, and duplicates become one
+ * entry with all their sources. Of two labels with the same key, the flag wins.
  */
 final class Settings {
     static final String UNLIMITED = "unlimited";
-    private static final String INVALID_PATH = "the path has a character that file names cannot contain";
+    private static final String INVALID_PATH = "the path contains a character that is not allowed in file names";
     private static final String RUNC = "runc";
     private static final String CRUN = "crun";
     private static final Source DEFAULT = new Source.Default();
@@ -57,7 +56,7 @@ final class Settings {
     private static final int MTU_MIN = 68;
     private static final int MTU_MAX = 65535;
     private static final Pattern RESOURCE = Pattern.compile("([^=,\\s]+)=([^=,\\s]+)");
-    /** What people copy with the name of a registry, though it says nothing. */
+    /** A scheme before a registry name, which is ignored. */
     private static final Pattern INSECURE_SCHEME = Pattern.compile("(?i)^https?://([^/]+)/?$");
 
     /** Keys whose values are checked against each other: when one is wrong, nothing is said of the others. */
@@ -80,10 +79,10 @@ final class Settings {
     private final Surroundings surroundings;
     private final Map<Key, List<Row>> rows = new EnumMap<>(Key.class);
 
-    /** One line of the explanation: a value in effect and its sources. */
+    /** An effective value and its sources: one line of {@code skep config explain}. */
     record Row(String value, List<Source> sources) {}
 
-    /** All settings, and what is in effect for each key. */
+    /** The configuration and the effective values of each key. */
     record Resolved(Configuration configuration, Map<Key, List<Row>> rows) {}
 
     Settings(Map<Key, List<Setting>> file, Map<Key, List<Setting>> flags, Surroundings surroundings) {
@@ -110,7 +109,7 @@ final class Settings {
                 }
             } catch (ConfigurationException e) {
                 Key wrong = e.key();
-                // What concerns several keys may come of one that was wrong and is left out now.
+                // An error that spans several keys may be caused by an invalid key that was dropped.
                 if (mistakes.isEmpty() || wrong != null) {
                     mistakes.add(e);
                 }
@@ -217,10 +216,10 @@ final class Settings {
                 parsed(Key.HOSTS, written, text -> Host.parse(text, mode != TlsMode.OFF, surroundings.defaultSocket()));
         for (int i = 0; i < hosts.size(); i++) {
             if (hosts.get(i) instanceof Host.Tcp tcp && mode != TlsMode.MUTUAL && !insecure && !tcp.isLoopback()) {
-                String lack = mode == TlsMode.OFF ? "it has no TLS" : "it asks clients for no certificate";
+                String lack = mode == TlsMode.OFF ? "TLS is disabled" : "client certificates are not required";
                 throw ConfigurationException.value(
                         rowsOf(Key.HOSTS).get(i).sources().getFirst() + ": " + tcp
-                                + " would give everyone who reaches it full control, as " + lack
+                                + " would give full control to anyone who can reach it, because " + lack
                                 + "; set tlsverify with tlscacert, tlscert and tlskey, or allow it with --insecure-plain-tcp");
             }
         }
@@ -232,13 +231,13 @@ final class Settings {
         for (Setting label : all(Key.LABELS)) {
             int equals = label.text().indexOf('=');
             if (equals <= 0) {
-                throw mistake(Key.LABELS, label, "KEY=VALUE is wanted");
+                throw mistake(Key.LABELS, label, "expected KEY=VALUE");
             }
             Setting other = byKey.put(label.text().substring(0, equals), label);
             boolean sameRank =
                     other != null && other.source().getClass() == label.source().getClass();
             if (other != null && sameRank && !other.text().equals(label.text())) {
-                throw mistake(Key.LABELS, label, "it conflicts with \"" + other.text() + "\"; remove one");
+                throw mistake(Key.LABELS, label, "conflicts with \"" + other.text() + "\"; remove one");
             }
         }
         Map<String, String> labels = new LinkedHashMap<>();
@@ -256,14 +255,14 @@ final class Settings {
         return parsed(Key.NODE_GENERIC_RESOURCES, text -> {
             var match = RESOURCE.matcher(text);
             if (!match.matches()) {
-                throw new IllegalArgumentException("KIND=NUMBER or KIND=NAME is wanted");
+                throw new IllegalArgumentException("expected KIND=NUMBER or KIND=NAME");
             }
             String kind = match.group(1);
             boolean amount = INTEGER.matcher(match.group(2)).matches();
             Boolean before = isAmount.put(kind, amount);
             if (before != null && (before || amount)) {
                 throw new IllegalArgumentException(
-                        "\"" + kind + "\" is there more than once, which only names may be, not amounts");
+                        "duplicate resource \"" + kind + "\"; only named resources may be repeated");
             }
             if (!amount) {
                 return GenericResource.newBuilder()
@@ -273,7 +272,7 @@ final class Settings {
             }
             long value = Long.parseLong(match.group(2));
             if (value < 0) {
-                throw new IllegalArgumentException("an amount is not negative");
+                throw new IllegalArgumentException("the amount must not be negative");
             }
             return GenericResource.newBuilder()
                     .setDiscreteResourceSpec(
@@ -308,11 +307,10 @@ final class Settings {
             domain = "";
         }
         if (domain.isEmpty() || domain.length() > DOMAIN_LENGTH_MAX) {
-            throw new IllegalArgumentException("the name of a domain is wanted, such as home or home.arpa");
+            throw new IllegalArgumentException("expected a domain name, such as home or home.arpa");
         }
         if (domain.equals("local") || domain.endsWith(".local")) {
-            throw new IllegalArgumentException(
-                    "machines ask no name server for names below local, but each other; take home or home.arpa");
+            throw new IllegalArgumentException("the domain local is reserved for mDNS; use home or home.arpa");
         }
         return domain;
     }
@@ -330,14 +328,14 @@ final class Settings {
             case "info" -> LogLevel.INFO;
             case "warn", "warning" -> LogLevel.WARN;
             case "error", "fatal", "panic" -> LogLevel.ERROR;
-            default -> throw mistake(Key.LOG_LEVEL, level, "one of trace, debug, info, warn, error, fatal is wanted");
+            default -> throw mistake(Key.LOG_LEVEL, level, "expected trace, debug, info, warn, error or fatal");
         };
         boolean debug = bool(Key.DEBUG, "false", DEFAULT);
         Setting format = single(Key.LOG_FORMAT, "text", DEFAULT);
         LogFormat chosenFormat = switch (format.text()) {
             case "text" -> LogFormat.TEXT;
             case "json" -> LogFormat.JSON;
-            default -> throw mistake(Key.LOG_FORMAT, format, "text or json is wanted");
+            default -> throw mistake(Key.LOG_FORMAT, format, "expected text or json");
         };
         return new Configuration.Log(
                 debug && chosen.compareTo(LogLevel.DEBUG) > 0 ? LogLevel.DEBUG : chosen, chosenFormat);
@@ -348,21 +346,21 @@ final class Settings {
         boolean wanted = switch (kind.text()) {
             case "containerd" -> true;
             case "none" -> false;
-            default -> throw mistake(Key.ENGINE, kind, "containerd or none is wanted");
+            default -> throw mistake(Key.ENGINE, kind, "expected containerd or none");
         };
         String containerd = single(Key.CONTAINERD, "", DEFAULT).text();
         Map<String, String> runtimes = new TreeMap<>();
         parsed(Key.RUNTIMES, text -> {
             int equals = text.indexOf('=');
             if (equals < 1 || equals == text.length() - 1) {
-                throw new IllegalArgumentException("NAME=FILE is wanted");
+                throw new IllegalArgumentException("expected NAME=FILE");
             }
             String name = text.substring(0, equals);
             if (name.equals(RUNC)) {
-                throw new IllegalArgumentException("the name runc is that of the runtime every node has; take another");
+                throw new IllegalArgumentException("the runtime name runc is reserved; choose another");
             }
             if (runtimes.put(name, text.substring(equals + 1)) != null) {
-                throw new IllegalArgumentException("the runtime " + name + " is there more than once");
+                throw new IllegalArgumentException("duplicate runtime " + name);
             }
             return text;
         });
@@ -370,7 +368,9 @@ final class Settings {
         Setting normal = single(Key.DEFAULT_RUNTIME, "", DEFAULT);
         if (!normal.text().isEmpty() && !normal.text().equals(CRUN) && !runtimes.containsKey(normal.text())) {
             throw mistake(
-                    Key.DEFAULT_RUNTIME, normal, "it is none of the runtimes " + String.join(", ", runtimes.keySet()));
+                    Key.DEFAULT_RUNTIME,
+                    normal,
+                    "unknown runtime; expected one of " + String.join(", ", runtimes.keySet()));
         }
         return new Configuration.Engine(
                 wanted,
@@ -396,7 +396,7 @@ final class Settings {
     private NetworkSettings networks() {
         alwaysTrue(Key.IPTABLES);
         alwaysTrue(Key.IP6TABLES);
-        // Ports are reached either way, and nobody misses the process.
+        // Ignored: published ports work without a proxy process.
         bool(Key.USERLAND_PROXY, "false", DEFAULT);
         return new NetworkSettings(
                 parsed(Key.DEFAULT_ADDRESS_POOLS, Settings::pool),
@@ -434,7 +434,7 @@ final class Settings {
                     int bytes = wholeNumber(text);
                     if (bytes != 0 && (bytes < MTU_MIN || bytes > MTU_MAX)) {
                         throw new IllegalArgumentException(
-                                "0 or a number from " + MTU_MIN + " to " + MTU_MAX + " is wanted");
+                                "expected " + MTU_MIN + " to " + MTU_MAX + ", or 0 for the default");
                     }
                     return bytes;
                 }),
@@ -447,7 +447,11 @@ final class Settings {
     private void alwaysTrue(Key key) {
         Setting setting = single(key, "true", DEFAULT);
         if (!bool(key, setting)) {
-            throw mistake(key, setting, "Skep keeps the rules that containers need in a table of its own; remove it");
+            throw mistake(
+                    key,
+                    setting,
+                    "cannot be disabled: Skep keeps the rules that containers need in its own"
+                            + " nftables table; remove it");
         }
     }
 
@@ -462,7 +466,7 @@ final class Settings {
         Function<String, Subnet> parser = text -> {
             Subnet subnet = Subnet.parse(text);
             if (subnet.isIpv4() == six) {
-                throw new IllegalArgumentException("an " + family + " subnet is wanted");
+                throw new IllegalArgumentException("expected an " + family + " subnet");
             }
             return subnet;
         };
@@ -471,13 +475,16 @@ final class Settings {
         if (!bridgeText.text().isEmpty()) {
             Subnet subnet = convert(bridge, bridgeText, parser);
             if (!ownBridge) {
-                throw mistake(bridge, bridgeText, "the bridge that \"bridge\" names keeps its own address; remove one");
+                throw mistake(
+                        bridge,
+                        bridgeText,
+                        "conflicts with \"bridge\": an existing bridge keeps its own address; remove one");
             }
             if (subnet.equals(subnet.network())) {
                 throw mistake(
                         bridge,
                         bridgeText,
-                        "the address of the bridge is wanted, such as " + Subnet.text(subnet.at(1)) + "/"
+                        "expected the bridge's own address, such as " + Subnet.text(subnet.at(1)) + "/"
                                 + subnet.length());
             }
             around = Optional.of(subnet.network());
@@ -486,7 +493,7 @@ final class Settings {
         if (!rangeText.text().isEmpty()) {
             Subnet part = convert(range, rangeText, parser);
             if (around.isPresent() && !around.get().contains(part)) {
-                throw mistake(range, rangeText, "it is no part of " + around.get() + ", the subnet of the bridge");
+                throw mistake(range, rangeText, "not within the bridge subnet " + around.get());
             }
             around = around.or(() -> Optional.of(part.network()));
         }
@@ -495,9 +502,7 @@ final class Settings {
             InetAddress address = convert(gateway, gatewayText, Settings::ipAddress);
             if (around.isEmpty() || !around.get().contains(address)) {
                 throw mistake(
-                        gateway,
-                        gatewayText,
-                        "it is not in the subnet of the bridge, which " + bridge.key + " or " + range.key + " names");
+                        gateway, gatewayText, "not within the bridge subnet set by " + bridge.key + " or " + range.key);
             }
         }
         return new NetworkSettings.Addresses(bridgeText.text(), rangeText.text(), gatewayText.text());
@@ -509,17 +514,18 @@ final class Settings {
                 parsed(Key.REGISTRY_MIRRORS, text -> {
                     URI uri = url(text);
                     if (!Set.of("http", "https").contains(String.valueOf(uri.getScheme())) || uri.getHost() == null) {
-                        throw new IllegalArgumentException("an URL with http or https is wanted");
+                        throw new IllegalArgumentException("expected an http or https URL");
                     }
                     if (uri.getUserInfo() != null || uri.getQuery() != null || uri.getFragment() != null) {
-                        throw new IllegalArgumentException("the URL may have neither a user, nor a query or fragment");
+                        throw new IllegalArgumentException(
+                                "the URL must not contain credentials, a query or a fragment");
                     }
                     return text;
                 }),
                 parsed(Key.INSECURE_REGISTRIES, text -> {
                     String host = INSECURE_SCHEME.matcher(text).replaceFirst("$1");
                     if (host.contains("://")) {
-                        throw new IllegalArgumentException("HOST, HOST:PORT or a network is wanted");
+                        throw new IllegalArgumentException("expected HOST, HOST:PORT or CIDR");
                     }
                     return host;
                 }),
@@ -549,7 +555,7 @@ final class Settings {
         return convert(key, number, text -> {
             int value = wholeNumber(text);
             if (value < 0) {
-                throw new IllegalArgumentException("a number above 0 is wanted, or 0 for the usual one");
+                throw new IllegalArgumentException("expected a positive integer, or 0 for the default");
             }
             return value == 0 ? standard : value;
         });
@@ -557,7 +563,7 @@ final class Settings {
 
     private static int wholeNumber(String text) {
         if (!text.matches("[-+]?[0-9]+")) {
-            throw new IllegalArgumentException("expected a whole number, without a decimal point, exponent or unit");
+            throw new IllegalArgumentException("expected an integer, without a decimal point, exponent or unit");
         }
         try {
             return Integer.parseInt(text);
@@ -590,7 +596,7 @@ final class Settings {
         return Optional.of(convert(Key.METRICS_ADDR, address, text -> {
             Endpoint endpoint = endpoint(text, -1);
             if (endpoint.port() < 0) {
-                throw new IllegalArgumentException("HOST:PORT is wanted");
+                throw new IllegalArgumentException("expected HOST:PORT");
             }
             return endpoint;
         }));
@@ -603,7 +609,7 @@ final class Settings {
             throw mistake(
                     Key.SHUTDOWN_TIMEOUT,
                     timeout,
-                    "whole seconds from 0 to " + LONGEST_SHUTDOWN.toSeconds() + " are wanted, or -1 for no limit");
+                    "expected 0 to " + LONGEST_SHUTDOWN.toSeconds() + " seconds, or -1 for no limit");
         }
         return seconds < 0 ? Optional.empty() : Optional.of(Duration.ofSeconds(seconds));
     }
@@ -613,7 +619,7 @@ final class Settings {
         for (String part : text.split(",", -1)) {
             int equals = part.indexOf('=');
             if (equals < 0 || parts.put(part.substring(0, equals), part.substring(equals + 1)) != null) {
-                throw new IllegalArgumentException("base=CIDR,size=BITS is wanted");
+                throw new IllegalArgumentException("expected base=CIDR,size=BITS");
             }
         }
         String base = parts.remove("base");
@@ -622,23 +628,24 @@ final class Settings {
                 || size == null
                 || !parts.isEmpty()
                 || !INTEGER.matcher(size).matches()) {
-            throw new IllegalArgumentException("base=CIDR,size=BITS is wanted");
+            throw new IllegalArgumentException("expected base=CIDR,size=BITS");
         }
         int slash = base.indexOf('/');
         InetAddress address;
         try {
             address = InetAddress.ofLiteral(slash < 0 ? "" : base.substring(0, slash));
         } catch (IllegalArgumentException _) {
-            throw new IllegalArgumentException("\"" + base + "\" is no network in CIDR notation, as 10.10.0.0/16 is");
+            throw new IllegalArgumentException(
+                    "invalid base \"" + base + "\": expected CIDR notation, such as 10.10.0.0/16");
         }
         String prefix = base.substring(slash + 1);
         int bits = address.getAddress().length * 8;
         if (!INTEGER.matcher(prefix).matches() || Long.parseLong(prefix) < 1 || Long.parseLong(prefix) > bits) {
-            throw new IllegalArgumentException("\"" + base + "\" is no network in CIDR notation, as 10.10.0.0/16 is");
+            throw new IllegalArgumentException(
+                    "invalid base \"" + base + "\": expected CIDR notation, such as 10.10.0.0/16");
         }
         if (Long.parseLong(size) < Long.parseLong(prefix) || Long.parseLong(size) > bits) {
-            throw new IllegalArgumentException(
-                    "size is the prefix length of the subnets, so from " + prefix + " to " + bits);
+            throw new IllegalArgumentException("invalid size: expected a prefix length from " + prefix + " to " + bits);
         }
         return NetworkSettings.Pool.of(base, Integer.parseInt(size));
     }
@@ -650,12 +657,13 @@ final class Settings {
         try {
             uri = URI.create("tcp://" + (bracketed.startsWith(":") ? "0.0.0.0" + bracketed : bracketed));
         } catch (IllegalArgumentException _) {
-            throw new IllegalArgumentException("HOST:PORT is wanted, an IPv6 address in brackets");
+            throw new IllegalArgumentException("expected HOST:PORT, with an IPv6 address in brackets");
         }
         String host = uri.getHost();
         boolean more = !String.valueOf(uri.getRawPath()).isEmpty() || uri.getUserInfo() != null;
         if (host == null || more || uri.getPort() > 65535) {
-            throw new IllegalArgumentException("HOST:PORT is wanted, an IPv6 address in brackets, PORT up to 65535");
+            throw new IllegalArgumentException(
+                    "expected HOST:PORT, with an IPv6 address in brackets and a port up to 65535");
         }
         String address = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
         return new Endpoint(address, uri.getPort() < 0 ? defaultPort : uri.getPort());
@@ -710,13 +718,13 @@ final class Settings {
         return setting;
     }
 
-    /** Returns a text, or what stands for it. */
+    /** Returns a key's value, or its default. */
     String text(Key key, String standard) {
         return single(key, standard, DEFAULT).text();
     }
 
     /**
-     * Returns a text that can be used, or what stands for it.
+     * Returns a key's validated value, or its default.
      *
      * @param check throws IllegalArgumentException for one that cannot
      */
@@ -762,7 +770,7 @@ final class Settings {
         return switch (setting.text()) {
             case "true" -> true;
             case "false" -> false;
-            default -> throw mistake(key, setting, "true or false is wanted");
+            default -> throw mistake(key, setting, "expected true or false");
         };
     }
 

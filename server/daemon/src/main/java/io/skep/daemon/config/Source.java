@@ -2,9 +2,9 @@ package io.skep.daemon.config;
 
 import java.nio.file.Path;
 
-/** The place a value came from; the order of the cases is the order of precedence, weakest first. */
+/** The source of a configuration value. The cases are declared in order of increasing precedence. */
 public sealed interface Source {
-    /** Built into Skep. */
+    /** The built-in default. */
     record Default() implements Source {
         @Override
         public String toString() {

@@ -4,12 +4,12 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * What defaults depend on besides the built-in ones.
+ * The properties of the host and process that configuration defaults depend on.
  *
- * @param variables the environment
- * @param windows whether paths are those of Windows
- * @param home the user's home folder
- * @param inheritedSockets whether a service manager handed over sockets (systemd's socket activation)
+ * @param variables the environment variables
+ * @param windows whether to use Windows paths
+ * @param home the user's home directory
+ * @param inheritedSockets whether the process was started by socket activation
  */
 public record Surroundings(Map<String, String> variables, boolean windows, Path home, boolean inheritedSockets) {
     public Surroundings {

@@ -1,4 +1,4 @@
-/** What skepd can be told, where it was told, and what follows from it. */
+/** The configuration of skepd: flags, daemon.json, environment and defaults, and their validation. */
 @NullMarked
 package io.skep.daemon.config;
 

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rules for callers of the API as this node heard them last. They outlive a restart and the node's place in the
- * cluster, so that a board which is cut off or has left is open to nobody to whom it was closed.
+ * Persists the access control rules that this node last received. They survive a restart and leaving the swarm, so a
+ * node that is partitioned or has left never grants access that was denied before.
  */
 final class AccessFile {
     private static final Logger LOG = LoggerFactory.getLogger(AccessFile.class);
@@ -32,8 +32,8 @@ final class AccessFile {
             return Access.getDefaultInstance();
         } catch (IOException e) {
             LOG.error(
-                    "The rules for callers of the API cannot be read: only this machine's socket is open until a"
-                            + " manager tells them anew. {}: {}",
+                    "access control: failed to read {}: {}; only the local socket has access until a manager"
+                            + " sends the rules again",
                     file,
                     e.getMessage());
             return Access.newBuilder()
@@ -64,7 +64,8 @@ final class AccessFile {
             PrivateFiles.write(file, access.toByteArray(), PrivateFiles.Readers.OWNER);
         } catch (IOException e) {
             LOG.error(
-                    "The rules for callers of the API hold, but cannot be kept for the next start: {}", e.getMessage());
+                    "access control: failed to store the rules, which apply only until the next restart: {}",
+                    e.getMessage());
         }
     }
 }

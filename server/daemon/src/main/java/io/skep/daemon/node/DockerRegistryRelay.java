@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster's registry for a Docker Engine on this machine, which is a node while this daemon is none. Managers are
- * asked in that node's name: its certificate and its list of managers are read for each connection, as it renews both.
+ * Relays the cluster's registry for a Docker Engine worker on this host while this daemon is not a swarm node itself.
+ * It authenticates to managers as that worker. The worker's certificate and manager list are read for each connection,
+ * because the worker updates both.
  */
 final class DockerRegistryRelay implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DockerRegistryRelay.class);
@@ -53,7 +54,8 @@ final class DockerRegistryRelay implements AutoCloseable {
     private List<Peer> managers() throws IOException {
         List<Peer> managers = folder.managers();
         if (managers.isEmpty()) {
-            throw new IOException("it is in no swarm: let it join, or set registry-for-docker to its data-root");
+            throw new IOException(
+                    "it is not part of a swarm; join it to one, or set registry-for-docker to the correct data-root");
         }
         return managers;
     }
@@ -61,7 +63,7 @@ final class DockerRegistryRelay implements AutoCloseable {
     private ManagerTransport.Connection open(String address) throws IOException {
         try {
             if (!(folder.credentials().load(null) instanceof NodeCredentialStore.Stored.Ready(NodeCredentials node))) {
-                throw new IOException("it has no certificate of a worker");
+                throw new IOException("it has no node certificate");
             }
             return new ManagerChannels(settings.version(), "", settings.clock())
                     .transport(new TlsIdentity(TlsMaterial.of(node), settings.clock()))
@@ -77,7 +79,7 @@ final class DockerRegistryRelay implements AutoCloseable {
             complained = false;
         } catch (IOException e) {
             if (!complained) {
-                LOG.warn("the Docker Engine of {} cannot use the cluster's registry: {}", dataRoot, e.getMessage());
+                LOG.warn("registry: failed to relay for the Docker Engine in {}: {}", dataRoot, e.getMessage());
             }
             complained = true;
         } catch (InterruptedException e) {

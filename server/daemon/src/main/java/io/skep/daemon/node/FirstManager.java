@@ -30,11 +30,11 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a new cluster begins with: a root certificate, tokens, and its first manager.
+ * The initial state of a new cluster: root CA, join tokens and the first manager.
  *
- * @param credentials of the first manager
- * @param unlockKey encrypts the keys of managers on disk, or null
- * @param cluster what the manager writes first
+ * @param credentials the first manager's credentials
+ * @param unlockKey the autolock key, or null
+ * @param cluster the command that initializes the store
  */
 record FirstManager(NodeCredentials credentials, @Nullable UnlockKey unlockKey, InitCluster cluster) {
     /** Keys of this subsystem unlock managers. */
@@ -43,7 +43,7 @@ record FirstManager(NodeCredentials credentials, @Nullable UnlockKey unlockKey, 
     private static final String CLUSTER_NAME = "default";
 
     /**
-     * Makes it all.
+     * Creates the initial state.
      *
      * @throws CredentialException when the root certificate that the user gave cannot be used
      */

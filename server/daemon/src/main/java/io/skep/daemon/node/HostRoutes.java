@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The IPv4 subnets that this host has a route to, which the managers keep overlay networks out of. */
+/**
+ * Reads the IPv4 subnets that this host has routes to, so that managers can allocate overlay subnets that do not
+ * overlap them.
+ */
 final class HostRoutes {
     private static final Path TABLE = Path.of("/proc/net/route");
     private static final int ROUTES_MAX = 64;

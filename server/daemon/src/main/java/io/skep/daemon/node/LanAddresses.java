@@ -11,7 +11,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 
-/** The addresses at which machines around a node find it. */
+/** Finds the addresses at which LAN clients can reach this node. */
 final class LanAddresses {
     private static final Path IPV6 = Path.of("/proc/net/if_inet6");
     private static final int FLAGS = 4;

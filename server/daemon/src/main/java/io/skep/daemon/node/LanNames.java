@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the machines around a swarm for the names of its nodes and services, while this node is part of one.
+ * Serves node and service names to the LAN over DNS while this node is part of a swarm.
  *
- * <p>Managers tell what there is. Those of Docker tell nothing, and then this node knows itself alone.
+ * <p>The records come from the managers. Docker managers send none; the node then resolves only its own name.
  */
 public final class LanNames implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LanNames.class);
@@ -45,7 +45,7 @@ public final class LanNames implements AutoCloseable {
         try {
             all.addAll(NetworkFiles.nameServersOfHost());
         } catch (IOException e) {
-            LOG.warn("The name servers of this host cannot be read: {}", e.getMessage());
+            LOG.warn("lan dns: failed to read the host's DNS servers: {}", e.getMessage());
         }
         return List.copyOf(all);
     }
@@ -116,7 +116,7 @@ public final class LanNames implements AutoCloseable {
             try {
                 addresses.add(Subnet.address(text));
             } catch (IllegalArgumentException e) {
-                LOG.debug("{} is no address of a node", text);
+                LOG.debug("lan dns: ignoring invalid node address {}", text);
             }
         }
         return addresses;

@@ -18,7 +18,10 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Searches for managers whose addresses have changed. A name is only a hint: the certificate says who answers. */
+/**
+ * Searches for managers whose addresses have changed. A host name is only a hint: the manager is identified by its
+ * certificate.
+ */
 final class ManagerFinder {
     private static final Logger LOG = LoggerFactory.getLogger(ManagerFinder.class);
     private static final Pattern NAME = Pattern.compile("([A-Za-z0-9][A-Za-z0-9._-]{0,252}):([0-9]{1,5})");

@@ -14,7 +14,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 
-/** Finds out which manager of the own cluster answers at an address: its certificate says so. */
+/** Identifies the manager of this cluster that listens at an address, by its TLS certificate. */
 final class ManagerProbe {
     private static final int TIMEOUT_MILLIS = 2_000;
 
@@ -28,12 +28,12 @@ final class ManagerProbe {
                     new TrustManager[] {identity.serverTrustEvenExpired(NodeIdentity.MANAGER_NAME)},
                     null);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no TLS", e);
+            throw new IllegalStateException("TLS is not available in this JDK", e);
         }
     }
 
     /**
-     * Asks.
+     * Connects to an address and reads the peer's certificate.
      *
      * @return the node id of the manager
      * @throws IOException when nobody answers there, or one who is no manager of the cluster

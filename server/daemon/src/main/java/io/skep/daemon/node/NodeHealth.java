@@ -89,7 +89,7 @@ final class NodeHealth {
                 addresses.add(new NodeCondition(
                         NodeCondition.Type.ADDRESS,
                         MANAGERS,
-                        "no manager answers at " + tried,
+                        "no manager is reachable at " + tried,
                         "start the managers; if their addresses have changed, " + Manager.MOVED_FIX));
             } else {
                 manager.isolationAfterMove()

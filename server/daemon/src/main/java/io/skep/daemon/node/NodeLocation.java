@@ -7,10 +7,10 @@ import java.net.InetAddress;
 import java.util.List;
 
 /**
- * The addresses that a node uses now.
+ * The addresses that a node currently uses.
  *
- * @param setup with these addresses, to be stored
- * @param problems addresses that the host has lost and that the node cannot replace
+ * @param setup the setup with these addresses, to be stored
+ * @param problems conditions for addresses that the host has lost and the node cannot replace
  */
 record NodeLocation(Setup setup, HostPort listen, HostPort advertise, List<NodeCondition> problems) {
     NodeLocation {

@@ -42,11 +42,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The life of this node: outside of any cluster, on its way into one, locked, or part of one; and the commands that
- * take it from one to the other.
+ * The swarm lifecycle of this node (inactive, joining, locked or active) and the commands that change it.
  *
- * <p>Commands exclude each other. The phase is read without a lock, so that {@code docker info} answers while a command
- * runs. An attempt to join has a thread of its own, because it goes on when its caller no longer waits.
+ * <p>Commands are mutually exclusive. The state is read without a lock, so {@code docker info} responds while a command
+ * runs. A join attempt has its own thread, because it continues after its caller stops waiting.
  */
 public final class NodeRunner implements SwarmNode, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRunner.class);
@@ -56,7 +55,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     private static final int DATA_PATH_PORT_MAX = 49_151;
 
     private sealed interface Phase {
-        /** In no cluster; says why when that is not by choice. */
+        /** Not part of a swarm; the error says why if that is not intended. */
         record Outside(String error) implements Phase {}
 
         record Joining(Attempt attempt) implements Phase {}
@@ -66,7 +65,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         record Inside(RunningNode node) implements Phase {}
     }
 
-    /** An attempt to join, that goes on until it is done or the node is told to leave. */
+    /** A join attempt, which runs until it completes or the node is told to leave. */
     private static final class Attempt {
         private final CompletableFuture<Void> done = new CompletableFuture<>();
         private volatile @Nullable Thread thread;
@@ -78,7 +77,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             try {
                 done.get(nanos, TimeUnit.NANOSECONDS);
             } catch (TimeoutException | ExecutionException e) {
-                LOG.trace("not joined yet", e);
+                LOG.trace("swarm: join has not completed", e);
             }
         }
     }
@@ -100,10 +99,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 .orElse(null);
     }
 
-    /**
-     * Takes up what the node was when the daemon last ran. Returns at once; whatever stands in the way is in the
-     * status.
-     */
+    /** Restores the node's stored membership. Returns immediately; failures appear in the status. */
     public void start() {
         commands.lock();
         try {
@@ -116,7 +112,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 case Stored.Ready ready -> resume(ready.credentials(), null);
             }
         } catch (IOException | CredentialException e) {
-            LOG.error("This node cannot go on as part of its swarm: {}", e.getMessage());
+            LOG.error("swarm: failed to restore membership: {}", e.getMessage());
             phase = new Phase.Outside(String.valueOf(e.getMessage()));
         } finally {
             commands.unlock();
@@ -126,8 +122,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     private void resume(NodeCredentials credentials, @Nullable UnlockKey unlockKey)
             throws IOException, CredentialException {
         Setup setup = folder.setup()
-                .orElseThrow(() -> new IOException("how this node was set up is not known: skep-state.json is missing"
-                        + " in its folder; restore it, or leave the swarm with --force and join again"));
+                .orElseThrow(() -> new IOException("skep-state.json is missing from the swarm directory; restore it,"
+                        + " or leave the swarm with --force and join again"));
         KnownManagers known = new KnownManagers(random);
         for (Peer peer : folder.managers()) {
             known.observe(peer, KnownManagers.WEIGHT_GOOD);
@@ -272,7 +268,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     this, settings, folder, rules, live(first.credentials(), first.unlockKey()), known, setup, false);
             node.startManager(new Start.Bootstrap(first.cluster()));
             if (!node.awaitManagerReady(COMMAND_PATIENCE)) {
-                throw new ApiException(500, "the first manager did not begin to work within 20 s; see the log");
+                throw new ApiException(500, "the first manager did not become ready within 20 s; see the daemon log");
             }
             node.run();
             phase = new Phase.Inside(node);
@@ -287,7 +283,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             throw managerFailed(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(500, "the daemon stops");
+            throw new ApiException(500, "the daemon is shutting down");
         } finally {
             if (!done) {
                 if (node != null) {
@@ -335,8 +331,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             before.close();
             NodeCredentials credentials = switch (folder.credentials().load(unlockKey)) {
                 case Stored.Ready ready -> ready.credentials();
-                case Stored.Nothing nothing -> throw new IOException("the certificate of this node is gone");
-                case Stored.Locked locked -> throw new IOException("the key of this node is locked");
+                case Stored.Nothing nothing -> throw new IOException("the node certificate is missing");
+                case Stored.Locked locked -> throw new IOException("the node key is locked");
             };
             Setup next = new Setup(
                     listen.toString(),
@@ -358,7 +354,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             try {
                 node.startManager(new Start.ForceNewCluster());
                 if (!node.awaitManagerReady(COMMAND_PATIENCE)) {
-                    throw new ApiException(500, "the manager did not begin to work within 20 s; see the log");
+                    throw new ApiException(500, "the manager did not become ready within 20 s; see the daemon log");
                 }
             } finally {
                 node.run();
@@ -373,7 +369,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             throw managerFailed(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(500, "the daemon stops");
+            throw new ApiException(500, "the daemon is shutting down");
         }
     }
 
@@ -382,7 +378,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             node.registered().get(COMMAND_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
             return true;
         } catch (TimeoutException | ExecutionException e) {
-            LOG.warn("No manager accepted this node within 20 s; it goes on trying.");
+            LOG.warn("swarm: not registered with a manager after 20 s; still trying node.id={}", node.nodeId());
             return false;
         }
     }
@@ -400,7 +396,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             }
             SwarmAddresses addresses = SwarmAddresses.ofMachine();
             HostPort listen = addresses.listen(request.listenAddress().isEmpty() ? "0.0.0.0" : request.listenAddress());
-            // Without a word, and listening everywhere, it is the address that the way to the manager leads from.
+            // With no advertise address and a wildcard listener, use the source address towards the manager.
             Optional<HostPort> advertise = request.advertiseAddress().isEmpty()
                             && settings.defaultAdvertiseAddress().isEmpty()
                             && listen.host().isAnyLocalAddress()
@@ -418,7 +414,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     .name("node-join")
                     .start(() -> run(attempt, request, listen, advertise, dataPath));
         } catch (IOException e) {
-            throw new ApiException(500, "what is left of a former swarm cannot be removed: " + e.getMessage());
+            throw new ApiException(500, "failed to remove the previous swarm state: " + e.getMessage());
         } finally {
             commands.unlock();
         }
@@ -431,10 +427,10 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             if (e.getCause() instanceof ApiException refusal) {
                 throw refusal;
             }
-            throw new ApiException(500, String.valueOf(e.getCause()));
+            throw new IllegalStateException("a join attempt failed unexpectedly", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(500, "the daemon stops");
+            throw new ApiException(500, "the daemon is shutting down");
         }
     }
 
@@ -460,7 +456,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         } catch (CredentialException | IOException e) {
             fail(attempt, node, new ApiException(500, String.valueOf(e.getMessage())));
         } catch (InterruptedException e) {
-            fail(attempt, node, new ApiException(503, "the node was told to leave before it had joined"));
+            fail(attempt, node, new ApiException(503, "the join was cancelled by a request to leave the swarm"));
         }
     }
 
@@ -489,7 +485,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         try {
             node.startManager(new Start.Join(List.of(SwarmAddresses.withPort(remote))));
             while (!node.awaitManagerReady(COMMAND_PATIENCE)) {
-                LOG.info("Still waiting to be taken into the quorum.");
+                LOG.info("swarm: still waiting to join the Raft cluster node.id={}", node.nodeId());
             }
             node.run();
             done = true;
@@ -502,7 +498,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     private void fail(Attempt attempt, @Nullable RunningNode node, ApiException refusal) {
-        LOG.warn("This node could not join: {}", refusal.getMessage());
+        LOG.warn("swarm: failed to join: {}", refusal.getMessage());
         if (node != null) {
             node.close();
         }
@@ -517,7 +513,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         try {
             folder.delete();
         } catch (IOException e) {
-            LOG.warn("What is left of the swarm cannot be removed: {}", e.getMessage());
+            LOG.warn("swarm: failed to remove the swarm state: {}", e.getMessage());
         }
     }
 
@@ -548,7 +544,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             folder.delete();
             phase = new Phase.Outside("");
         } catch (IOException e) {
-            throw new ApiException(500, "what is left of the swarm cannot be removed: " + e.getMessage());
+            throw new ApiException(500, "failed to remove the swarm state: " + e.getMessage());
         } finally {
             commands.unlock();
         }
@@ -580,7 +576,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             executor.removeAll();
         } catch (IOException | RuntimeException e) {
             LOG.error(
-                    "Containers of the swarm are left; remove those with the label com.docker.swarm.task: {}",
+                    "swarm: failed to remove task containers: {}; remove those labelled com.docker.swarm.task",
                     e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -617,7 +613,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             switch (store.load(parsed)) {
                 case Stored.Ready ready -> resume(ready.credentials(), parsed);
                 case Stored.Locked locked -> throw Refusals.wrongUnlockKey();
-                case Stored.Nothing nothing -> throw new ApiException(500, "the certificate of this node is gone");
+                case Stored.Nothing nothing -> throw new ApiException(500, "the node certificate is missing");
             }
             if (phase instanceof Phase.Inside inside) {
                 awaitRegistered(inside.node());
@@ -644,8 +640,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             switch (phase) {
                 case Phase.Inside inside -> inside.node().close();
                 case Phase.Joining joining -> stop(joining.attempt());
-                case Phase.Outside outside -> LOG.debug("nothing to stop");
-                case Phase.Locked locked -> LOG.debug("nothing to stop");
+                case Phase.Outside outside -> LOG.debug("swarm: nothing to stop");
+                case Phase.Locked locked -> LOG.debug("swarm: nothing to stop");
             }
             phase = new Phase.Outside("");
         } finally {

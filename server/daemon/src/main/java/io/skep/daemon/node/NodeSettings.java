@@ -12,21 +12,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the daemon tells its node.
+ * The settings and dependencies of the swarm node.
  *
- * @param dataRoot folder of the daemon; the node keeps everything under {@code swarm} in it
- * @param version of Skep
- * @param labels of the engine, asked for again at each look because they can be reloaded
- * @param genericResources that services can reserve
- * @param executor runs the tasks of this node; null on one that runs none
- * @param withoutExecutor why this node runs no tasks, in ASCII; without effect on one that does
- * @param defaultAdvertiseAddress address or interface to advertise when nobody names one, or empty
- * @param advertiseAddress address to advertise from the next start on, whatever was said before; or empty
- * @param managerHints host:port where managers of the cluster may be found besides the known ones
- * @param lanNames answers the machines around the swarm for names; null on a node that does not
- * @param calls answers managers that ask for the containers of this node
- * @param dockerDataRoot of a Docker Engine on this machine that is to reach the cluster's registry
- * @param conditions the problems of this node, which it reports to the managers
+ * @param dataRoot the daemon's data directory; the node stores its state under {@code swarm}
+ * @param version the Skep version
+ * @param labels the engine labels; a supplier, because they can be reloaded
+ * @param genericResources the resources that services can reserve
+ * @param executor runs this node's tasks; null if it runs none
+ * @param withoutExecutor the reason why this node runs no tasks, in ASCII; ignored if it has an executor
+ * @param defaultAdvertiseAddress the address or interface to advertise if init or join gives none, or empty
+ * @param advertiseAddress the address that replaces the stored advertise address at the next start, or empty
+ * @param managerHints additional host:port addresses at which to look for managers
+ * @param lanNames the LAN DNS service; null if disabled
+ * @param calls handles managers' requests for this node's containers
+ * @param dockerDataRoot the data-root of a Docker Engine on this host that should reach the cluster's registry
+ * @param conditions this node's conditions, which it reports to the managers
  */
 public record NodeSettings(
         Path dataRoot,

@@ -13,8 +13,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a manager's log, kept as secrets beside the node's key and so encrypted with it when the cluster is
- * autolocked. There are two only while the log is written anew with another one.
+ * The data encryption keys of a manager's Raft log. They are stored as secrets in the node's key file, so autolock
+ * encrypts them too. Two keys exist only while the log is being re-encrypted.
  */
 final class RaftKeys implements KeyRing {
     static final String CURRENT = "raft-dek";
@@ -50,7 +50,7 @@ final class RaftKeys implements KeyRing {
     public DataKey current() {
         ByteString secret = credentials.current().secrets().get(CURRENT);
         if (secret == null) {
-            throw new IllegalStateException("a manager's credentials lack the key of its log");
+            throw new IllegalStateException("the manager's credentials have no Raft encryption key");
         }
         return key(secret);
     }
@@ -75,7 +75,7 @@ final class RaftKeys implements KeyRing {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(secret.toByteArray());
             return new DataKey(HexFormat.of().formatHex(digest, 0, ID_BYTES), secret);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK has no SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available in this JDK", e);
         }
     }
 }

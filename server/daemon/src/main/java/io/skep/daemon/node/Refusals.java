@@ -6,7 +6,7 @@ import io.skep.api.ApiException;
 import io.skep.control.CommandException;
 import java.util.Locale;
 
-/** The refusals of swarm commands, in the words of Docker, whose users and scripts know them. */
+/** The errors of swarm commands, with Docker's exact messages, which users and scripts rely on. */
 final class Refusals {
     private static final String LEAVING_MANAGER =
             "You are attempting to leave the swarm on a node that is participating as a manager. ";
@@ -43,8 +43,8 @@ final class Refusals {
     }
 
     static String removedText() {
-        return "this node was removed from the swarm. Use \"docker swarm leave --force\" to forget it, and \"docker swarm"
-                + " join\" to come back";
+        return "this node was removed from the swarm. Use \"docker swarm leave --force\" to clear its state,"
+                + " and \"docker swarm join\" to join again";
     }
 
     static ApiException leaveLocked() {
@@ -68,8 +68,8 @@ final class Refusals {
     }
 
     static String managedByDocker(String nodeId) {
-        return "the managers of this swarm are Docker Engines, with which Skep can be a worker but not a manager; remove"
-                + " node " + nodeId + " there with `docker node rm --force`, and join with the worker token";
+        return "the managers of this swarm run Docker Engine, so Skep can join only as a worker; run"
+                + " `docker node rm --force " + nodeId + "` on a manager, and join with the worker token";
     }
 
     /**

@@ -20,8 +20,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the cluster's registry at a manager that keeps images. It stays with one as long as that answers, as an upload
- * is known only where it began. Safe for use by several threads.
+ * Forwards registry requests to a manager that stores images. It keeps using one manager as long as that responds,
+ * because an upload exists only on the manager where it started. Thread-safe.
  */
 final class RegistryClient implements RemoteRegistry, AutoCloseable {
     private static final int PATIENCE_SECONDS = 12;
@@ -32,7 +32,7 @@ final class RegistryClient implements RemoteRegistry, AutoCloseable {
     private final AtomicReference<ManagerTransport.@Nullable Connection> chosen = new AtomicReference<>();
     private volatile Registry settings = Registry.getDefaultInstance();
 
-    /** Says who manages the cluster now. */
+    /** Supplies the current managers. */
     @FunctionalInterface
     interface Managers {
         List<Peer> all() throws IOException;
@@ -85,7 +85,7 @@ final class RegistryClient implements RemoteRegistry, AutoCloseable {
             throw failure(e);
         } finally {
             if (!taken) {
-                call.cancel("it was not taken", null);
+                call.cancel("request not accepted", null);
             }
         }
     }
@@ -132,11 +132,11 @@ final class RegistryClient implements RemoteRegistry, AutoCloseable {
             throws IOException, InterruptedException {
         try {
             if (next(call).getStatus() != 200) {
-                throw new IOException("it keeps no images");
+                throw new IOException("the manager does not store images");
             }
             return Registry.parseFrom(next(call).getData());
         } finally {
-            call.cancel("all is heard", null);
+            call.cancel("response complete", null);
         }
     }
 
@@ -145,7 +145,7 @@ final class RegistryClient implements RemoteRegistry, AutoCloseable {
         try {
             NodeAnswer answer = call.read(PATIENCE_SECONDS, TimeUnit.SECONDS);
             if (answer == null) {
-                throw new IOException("it hung up");
+                throw new IOException("the manager closed the stream");
             }
             return answer;
         } catch (StatusException | TimeoutException e) {
@@ -154,7 +154,7 @@ final class RegistryClient implements RemoteRegistry, AutoCloseable {
     }
 
     private static IOException failure(Exception cause) {
-        return new IOException(cause instanceof StatusException ? cause.getMessage() : "it does not answer", cause);
+        return new IOException(cause instanceof StatusException ? cause.getMessage() : "the request timed out", cause);
     }
 
     @Override

@@ -75,12 +75,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node that has a certificate: its agent always runs, its manager as long as the certificate says so.
+ * A node that has joined a swarm. Its agent always runs; its manager runs while its certificate has the manager role.
  *
- * <p>What the node should be is in its certificate (the role) and in the cluster object (whether managers are locked,
- * and with which key). One virtual thread compares that with what the node is and brings it there, whenever one of both
- * changed and every few seconds while something failed. It alone starts and stops the manager once the node runs, so a
- * promotion can follow a demotion at any speed.
+ * <p>The desired state comes from the certificate (role) and the cluster object (autolock and unlock key). One virtual
+ * thread reconciles the node with it whenever either changes, and every few seconds after a failure. Once the node
+ * runs, only that thread starts and stops the manager, so promotions and demotions can follow each other at any rate.
  */
 final class RunningNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunningNode.class);
@@ -171,7 +170,7 @@ final class RunningNode implements AutoCloseable {
                 && (!location.setup().advertiseAddress().equals(setup.advertiseAddress())
                         || !location.problems().isEmpty())) {
             formerAddress = setup.advertiseAddress();
-            LOG.info("this host no longer advertises its former address {}", formerAddress);
+            LOG.info("swarm: this host no longer advertises its former address {}", formerAddress);
         }
         this.reconciler = Thread.ofVirtual().name("node-role").unstarted(this::reconcileForEver);
     }
@@ -216,8 +215,7 @@ final class RunningNode implements AutoCloseable {
             startManager(new Start.Restart());
         } catch (IOException | CredentialException e) {
             noteFailure(e);
-            LOG.error(
-                    "The manager of this node cannot be started{}: {}", copied ? "" : ", trying again", e.getMessage());
+            LOG.error("swarm: failed to start the manager{}: {}", copied ? "" : ", retrying", e.getMessage());
         }
     }
 
@@ -323,7 +321,7 @@ final class RunningNode implements AutoCloseable {
         }
     }
 
-    /** Takes note of why there is no manager. A damaged log does not mend itself, so nobody has to wait for that. */
+    /** Records why the manager is not running. A corrupt Raft log is permanent, so callers stop waiting. */
     private void noteFailure(Exception e) {
         error = String.valueOf(e.getMessage());
         logDamaged = e instanceof RaftStorageException storage && storage.reason() == Reason.DAMAGED;
@@ -381,7 +379,7 @@ final class RunningNode implements AutoCloseable {
         return peers;
     }
 
-    /** Asks the others to go on without this manager, as far as that can be had; never fails. */
+    /** Removes this manager from the Raft cluster, best effort; never throws. */
     void leaveQuorum() {
         Manager now = manager;
         if (now == null || now.members().size() < 2) {
@@ -401,10 +399,12 @@ final class RunningNode implements AutoCloseable {
             left.get(LEAVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             awaitRemoval(now);
         } catch (ExecutionException e) {
-            LOG.warn("The other managers were not told that this one leaves: {}", e.getCause());
+            LOG.warn("swarm: failed to demote this manager before leaving", e.getCause());
         } catch (TimeoutException e) {
             thread.interrupt();
-            LOG.warn("The other managers did not take this one out in time; demote it there.");
+            LOG.warn(
+                    "swarm: timed out demoting this manager before leaving; demote it on another manager node.id={}",
+                    nodeId());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -457,7 +457,7 @@ final class RunningNode implements AutoCloseable {
         settings.conditions().replace(NodeCondition.Type.SUBNET_COLLISION, List.of());
     }
 
-    /** Ends everything; a manager that leads hands over first. */
+    /** Stops the node; a leader transfers leadership first. */
     @Override
     public void close() {
         registry.close();
@@ -490,18 +490,20 @@ final class RunningNode implements AutoCloseable {
                 tasks.close();
             }
         } catch (IOException e) {
-            LOG.warn("The tasks of this node could not be closed: {}", e.getMessage());
+            LOG.warn("swarm: failed to close the task store: {}", e.getMessage());
         }
     }
 
-    /** Who was told a new unlock key must not find that the old one still opens the files. */
+    /** Once a client has received a new unlock key, the old one must no longer decrypt the files. */
     private void followLastUnlockKey(Manager now) {
         try {
             if (isManager()) {
                 followUnlockKey(now);
             }
         } catch (IOException | CredentialException | ExecutionException | TimeoutException e) {
-            LOG.error("The keys of this manager are still encrypted as before: {}", e.getMessage());
+            LOG.error(
+                    "autolock: failed to re-encrypt the manager's keys; the previous unlock key still applies: {}",
+                    e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -529,7 +531,7 @@ final class RunningNode implements AutoCloseable {
     private void awaitManager(Manager started) throws InterruptedException {
         try {
             while (manager == started && !started.awaitReady(RETRY)) {
-                LOG.info("The manager of this node waits for the others.");
+                LOG.info("swarm: waiting for a quorum of managers node.id={}", nodeId());
             }
             if (manager == started) {
                 managerIsReady(started);
@@ -537,10 +539,10 @@ final class RunningNode implements AutoCloseable {
             }
         } catch (CommandException e) {
             refused = started;
-            error = "the cluster does not take this node as a manager: " + e.text();
+            error = "the cluster rejected this node as a manager: " + e.text();
             wakes.offer(true);
         } catch (IOException e) {
-            LOG.warn("The state of this node cannot be saved: {}", e.getMessage());
+            LOG.warn("swarm: failed to store the node state: {}", e.getMessage());
         }
     }
 
@@ -587,7 +589,7 @@ final class RunningNode implements AutoCloseable {
         }
         Agent running = agent;
         if (known.all().stream().noneMatch(each -> each.getAddr().equals(peer.getAddr()))) {
-            LOG.info("found manager {} at {}", peer.getNodeId(), peer.getAddr());
+            LOG.info("swarm: found manager node.id={} addr={}", peer.getNodeId(), peer.getAddr());
             known.observe(peer, KnownManagers.WEIGHT_GOOD);
             if (running != null && !health.isConnected()) {
                 running.reconnect();
@@ -602,7 +604,7 @@ final class RunningNode implements AutoCloseable {
             addressChanges.offer(true);
             watch(running, false);
         } catch (IOException e) {
-            LOG.warn("failed to watch the addresses of this host, polling them instead: {}", e.getMessage());
+            LOG.warn("swarm: failed to watch the host's addresses, polling instead: {}", e.getMessage());
             watch(running, true);
         }
     }
@@ -628,7 +630,7 @@ final class RunningNode implements AutoCloseable {
         try {
             location = follower.afterChange(before, SwarmAddresses.ofMachine());
         } catch (ApiException e) {
-            LOG.debug("interfaces changed while they were read: {}", e.getMessage());
+            LOG.debug("swarm: interfaces changed while being read: {}", e.getMessage());
             addressChanges.offer(true);
             return;
         }
@@ -639,7 +641,7 @@ final class RunningNode implements AutoCloseable {
             return;
         }
         LOG.info(
-                "the address of this node changed: it now advertises {} (before: {}), data path {}",
+                "swarm: node address changed: advertising {} (was {}), data path {}",
                 location.advertise(),
                 before.advertise(),
                 location.dataPath().getHostAddress());
@@ -676,7 +678,7 @@ final class RunningNode implements AutoCloseable {
                 saveSetup(setup.managerJoined());
             }
         } catch (IOException e) {
-            LOG.warn("failed to store the address of this node: {}", e.getMessage());
+            LOG.warn("swarm: failed to store the node address: {}", e.getMessage());
         }
     }
 
@@ -699,7 +701,7 @@ final class RunningNode implements AutoCloseable {
                         .nodeId(Enrolment.address(former))
                         .equals(nodeId());
             } catch (IOException e) {
-                LOG.debug("no manager at the former address {}: {}", former, e.getMessage());
+                LOG.debug("swarm: no manager at the former address {}: {}", former, e.getMessage());
             }
         }
         if (copied) {
@@ -711,7 +713,7 @@ final class RunningNode implements AutoCloseable {
         }
     }
 
-    /** The manager of this node, for its agent. */
+    /** Gives the agent the address of this node's own manager. */
     private final class Own implements OwnManager {
         @Override
         public @Nullable Peer peer() {
@@ -779,10 +781,11 @@ final class RunningNode implements AutoCloseable {
                     }
                     failed = true;
                     noteFailure(e);
-                    LOG.error("This node cannot become what it should be, trying again: {}", e.getMessage());
+                    LOG.error(
+                            "swarm: failed to apply the node's role or autolock setting, retrying: {}", e.getMessage());
                 } catch (TimeoutException e) {
                     failed = true;
-                    LOG.error("The log was not written anew with another key in time, trying again.");
+                    LOG.error("autolock: timed out re-encrypting the Raft log, retrying");
                 }
             }
         } catch (InterruptedException e) {
@@ -832,7 +835,7 @@ final class RunningNode implements AutoCloseable {
     }
 
     private void becomeManager() throws IOException, CredentialException {
-        LOG.info("starting the manager of this node");
+        LOG.info("swarm: starting the manager node.id={}", nodeId());
         if (setup.managerJoined()) {
             startManager(new Start.Restart());
             return;
@@ -867,7 +870,7 @@ final class RunningNode implements AutoCloseable {
     }
 
     private void becomeWorker(Manager now) throws IOException, CredentialException {
-        LOG.info("This node is a manager no longer.");
+        LOG.info("swarm: demoted to worker, stopping the manager node.id={}", nodeId());
         setManager(null);
         managerReady = false;
         now.close();
@@ -899,7 +902,10 @@ final class RunningNode implements AutoCloseable {
         if (version > credentials.current().keyEncryptionVersion()
                 && !Objects.equals(wanted, credentials.unlockKey())) {
             credentials.lockWith(wanted, version);
-            LOG.info(wanted == null ? "This manager is no longer locked." : "This manager is locked with a new key.");
+            LOG.info(
+                    wanted == null
+                            ? "autolock: disabled on this manager"
+                            : "autolock: manager keys encrypted with a new unlock key");
             if (wanted != null && !credentials.current().secrets().containsKey(RaftKeys.PREVIOUS)) {
                 credentials.change(current -> RaftKeys.withNewKey(current, random));
             }
@@ -919,7 +925,7 @@ final class RunningNode implements AutoCloseable {
             folder.saveManagers(now);
             savedManagers = now;
         } catch (IOException e) {
-            LOG.warn("The addresses of the managers cannot be saved: {}", e.getMessage());
+            LOG.warn("swarm: failed to store the manager addresses: {}", e.getMessage());
         }
     }
 
@@ -933,11 +939,11 @@ final class RunningNode implements AutoCloseable {
         try {
             folder.saveManagerNames(names);
         } catch (IOException e) {
-            LOG.warn("failed to store the host names of the managers: {}", e.getMessage());
+            LOG.warn("swarm: failed to store the manager host names: {}", e.getMessage());
         }
     }
 
-    /** What the agent tells. */
+    /** Handles the agent's events. */
     private final class FromAgent implements AgentListener {
         @Override
         public void registered() {
@@ -988,7 +994,7 @@ final class RunningNode implements AutoCloseable {
 
         @Override
         public void disconnected(boolean wasRegistered, Status status) {
-            LOG.debug("session ended: {}", status);
+            LOG.debug("swarm: agent session ended: {}", status);
             health.disconnected(status);
             if (status.getCode() == Status.Code.ALREADY_EXISTS) {
                 leaveIngress();
@@ -996,7 +1002,7 @@ final class RunningNode implements AutoCloseable {
             }
             if (Refusals.saysRemoved(status, nodeId()) && !removed) {
                 error = Refusals.removedText();
-                LOG.error("This node takes no part in its swarm any more: {}", error);
+                LOG.error("swarm: {}", error);
                 removed = true;
                 wakes.offer(true);
             }

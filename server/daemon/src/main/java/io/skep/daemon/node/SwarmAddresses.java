@@ -16,11 +16,11 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Which addresses a node listens on and tells others, from what the user said and what the machine has, by Docker's
- * rules: a name is that of an interface, never of a host; without a word the only address of the machine is taken, and
- * several are an error that names them.
+ * Resolves a node's listen, advertise and data path addresses by Docker's rules. A name always means an interface,
+ * never a host. If no address is given, the host's only address is used; several addresses are an error that lists
+ * them.
  *
- * @param interfaces of the machine that are up, without loopback
+ * @param interfaces the host's interfaces that are up, without loopback
  */
 record SwarmAddresses(List<Interface> interfaces) {
     static final int PORT_DEFAULT = 2377;
@@ -64,7 +64,7 @@ record SwarmAddresses(List<Interface> interfaces) {
             }
             return new SwarmAddresses(found);
         } catch (SocketException e) {
-            throw new ApiException(500, "the addresses of this machine cannot be read: " + e.getMessage());
+            throw new ApiException(500, "failed to read the host's addresses: " + e.getMessage());
         }
     }
 
@@ -128,7 +128,7 @@ record SwarmAddresses(List<Interface> interfaces) {
             socket.connect(remote);
             return socket.getLocalAddress();
         } catch (IOException e) {
-            throw new ApiException(503, "this machine has no way to " + remote.getHostString() + ": " + e.getMessage());
+            throw new ApiException(503, "no route to " + remote.getHostString() + ": " + e.getMessage());
         }
     }
 

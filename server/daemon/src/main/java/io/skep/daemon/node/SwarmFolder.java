@@ -21,10 +21,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node keeps on disk, under {@code <data-root>/swarm}: {@code certificates/}, {@code raft/} on managers,
- * {@code worker/} with the tasks that it runs, {@code state.json} with the managers it knows, {@code manager-names}
- * with their host names, and {@code skep-state.json} with how it was set up. Files are replaced as a whole, so a crash
- * leaves the old or the new one.
+ * A node's swarm state under {@code <data-root>/swarm}: {@code certificates/}, {@code raft/} on managers,
+ * {@code worker/} with its tasks, {@code state.json} with the known managers, {@code manager-names} with their host
+ * names, and {@code skep-state.json} with its setup. Files are replaced atomically.
  */
 final class SwarmFolder {
     private static final JsonStream JSON =
@@ -33,15 +32,15 @@ final class SwarmFolder {
     private final Path folder;
 
     /**
-     * How the node was set up.
+     * The addresses and membership state that a node persists.
      *
      * @param listenAddress host:port
-     * @param advertiseAddress host:port, empty on a worker that was told none
-     * @param advertiseIsLocal whether the advertised address was one of the machine's own, so that it is wrong once the
-     *     machine has another
-     * @param dataPathAddress for the traffic of containers, or empty
-     * @param managerJoined whether this node has been taken into the quorum
-     * @param advertiseInterface the interface that had the advertised address, or empty
+     * @param advertiseAddress host:port; empty on a worker that was given none
+     * @param advertiseIsLocal whether the advertise address belonged to this host, so that it is stale once the host
+     *     loses it
+     * @param dataPathAddress the address for container traffic, or empty
+     * @param managerJoined whether this node has joined the Raft cluster
+     * @param advertiseInterface the interface that had the advertise address, or empty
      * @param dataPathInterface the interface that had the data path address, or empty
      */
     record Setup(
@@ -132,7 +131,7 @@ final class SwarmFolder {
             reader.endArray();
             return peers;
         } catch (JsonException e) {
-            throw new IOException(folder.resolve("state.json") + " is damaged: " + e.getMessage(), e);
+            throw new IOException(folder.resolve("state.json") + " is corrupt: " + e.getMessage(), e);
         }
     }
 
@@ -193,7 +192,7 @@ final class SwarmFolder {
             return Optional.of(
                     new Setup(listen, advertise, local, dataPath, joined, advertiseInterface, dataPathInterface));
         } catch (JsonException e) {
-            throw new IOException(folder.resolve("skep-state.json") + " is damaged: " + e.getMessage(), e);
+            throw new IOException(folder.resolve("skep-state.json") + " is corrupt: " + e.getMessage(), e);
         }
     }
 

@@ -1,4 +1,6 @@
-/** This node's own part in a cluster: how it comes in, what it keeps on disk, what it becomes, and how it leaves. */
+/**
+ * The swarm membership of this node: init, join, role changes, unlock and leave, and the state that it stores on disk.
+ */
 @NullMarked
 package io.skep.daemon.node;
 

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The tables of docs/configuration.md are those of the code; as they should be they are written beside the classes. */
+/** Checks that the tables in docs/configuration.md match the code, and writes the expected tables to target/. */
 class ConfigurationDocumentTest {
     private static final Path DOCUMENT = Path.of("../../docs/configuration.md");
 
@@ -19,14 +19,14 @@ class ConfigurationDocumentTest {
     void theTableOfKeysIsThatOfTheCode() throws IOException {
         assertTable(
                 "keys",
-                "| key | flag | value | default | reload | meaning |",
+                "| key | flag | value | default | reload | description |",
                 Arrays.stream(Key.values()).map(ConfigurationDocumentTest::row).toList());
     }
 
     @Test
     void theTablesOfForeignKeysAreThoseOfTheCode() throws IOException {
-        assertTable("harmless", "| key | flag | why |", foreign(true));
-        assertTable("refused", "| key | flag | instead |", foreign(false));
+        assertTable("harmless", "| key | flag | reason |", foreign(true));
+        assertTable("refused", "| key | flag | alternative |", foreign(false));
     }
 
     private static List<String> foreign(boolean harmless) {
@@ -56,7 +56,7 @@ class ConfigurationDocumentTest {
         return switch (key.type) {
             case STRING -> "string";
             case BOOLEAN -> "boolean";
-            case INTEGER -> "whole number";
+            case INTEGER -> "integer";
             case STRINGS -> "array of strings";
             case OPTIONS -> "object of `OPTION: VALUE`";
             case OPTIONS_BY_DRIVER -> "object of `DRIVER: {OPTION: VALUE}`";
@@ -75,6 +75,7 @@ class ConfigurationDocumentTest {
         String line = header.replaceAll("[^|]+", " --- ");
         String table = header + "\n" + line + "\n" + String.join("\n", rows) + "\n";
         Path expected = Path.of("target", "configuration-" + name + ".md");
+        Files.createDirectories(Path.of("target"));
         Files.writeString(expected, table);
         assertThat(Files.readString(DOCUMENT)).as("the table in %s", expected).contains(table);
     }

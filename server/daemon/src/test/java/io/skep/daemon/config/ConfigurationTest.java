@@ -404,7 +404,7 @@ class ConfigurationTest {
                         .runtimes())
                 .isEqualTo(Map.of("runc", "runc", "a", "/a", "b", "/b"));
         assertThatThrownBy(() -> load("{\"default-runtime\": \"kata\"}"))
-                .hasMessageContaining("\"kata\": it is none of the runtimes runc");
+                .hasMessageContaining("\"kata\": unknown runtime; expected one of runc");
         assertThat(load("{\"runtimes\": {\"nvidia\": {\"args\": [], \"path\": \"nvidia-container-runtime\"},"
                                 + " \"loud\": {\"path\": \"/b\", \"runtimeArgs\": [\"--debug\", \"--log=/l\"]}}}")
                         .configuration()
@@ -412,8 +412,8 @@ class ConfigurationTest {
                         .runtimes())
                 .isEqualTo(Map.of("runc", "runc", "nvidia", "nvidia-container-runtime", "loud", "/b --debug --log=/l"));
         assertThatThrownBy(() -> load("{\"runtimes\": {\"a\": {\"runtimeType\": \"io.containerd.kata.v2\"}}}"))
-                .hasMessageContaining("a runtime is a program with a \"path\"");
-        assertThatThrownBy(() -> load("{\"engine\": \"podman\"}")).hasMessageContaining("containerd or none is wanted");
+                .hasMessageContaining("only runc-compatible runtimes with a \"path\"");
+        assertThatThrownBy(() -> load("{\"engine\": \"podman\"}")).hasMessageContaining("expected containerd or none");
     }
 
     @Test
@@ -497,10 +497,10 @@ class ConfigurationTest {
         Path missing = folder.resolve("missing.json");
         assertThatThrownBy(() ->
                         LoadedConfiguration.load(Arguments.parse(List.of("--config-file", missing.toString())), LINUX))
-                .hasMessage(missing + ": there is no such configuration file; create it or check --config-file");
+                .hasMessage(missing + ": configuration file not found; create it or check --config-file");
         assertThatThrownBy(
                         () -> LoadedConfiguration.load(Arguments.parse(List.of("--config-file", "/dev/zero")), LINUX))
-                .hasMessageContaining("/dev/zero: more than 1048576 bytes, so this is no configuration file");
+                .hasMessageContaining("/dev/zero: too large for a configuration file (limit: 1048576 bytes)");
     }
 
     @Test
@@ -577,22 +577,22 @@ class ConfigurationTest {
                 "{\"host\": []}                  | 1:2: unknown key \"host\"; did you mean \"hosts\"?",
                 "{\"storage-drivers\": \"x\"}    | 1:2: unknown key \"storage-drivers\"; did you mean \"storage-driver\"?",
                 "{\"quantum-flux-gate\": 1}     | 1:2: unknown key \"quantum-flux-gate\"; remove it, or see skepd --help",
-                "{\"mtu\": 1450.0}               | 1:9: mtu: \"1450.0\": expected a whole number, without a decimal point, exponent or unit",
+                "{\"mtu\": 1450.0}               | 1:9: mtu: \"1450.0\": expected an integer, without a decimal point, exponent or unit",
                 "{\"min-api-version\": \"v1.44\"} | 1:21: min-api-version: \"v1.44\": expected an API version from 1.24 to 1.52",
                 "{\"min-api-version\": \"1.12\"} | 1:21: min-api-version: \"1.12\": expected an API version from 1.24 to 1.52",
                 "{\"hosts\": \"fd://\"}          | 1:11: \"hosts\" must be an array of strings, not a string",
                 "{\"hosts\": [1]}                | 1:12: each element of \"hosts\" must be a string, not a number",
                 "{\"tlsverify\": \"true\"}       | 1:15: \"tlsverify\" must be a boolean, not a string",
-                "{\"shutdown-timeout\": \"15\"}  | 1:22: \"shutdown-timeout\" must be a whole number, not a string",
-                "{\"debug\": true, \"debug\": 1} | 1:17: \"debug\" is there twice, first in line 1; remove one",
-                "{\"debug\": true,}              | 1:16: a key in double quotes is missing, there is '}'",
-                "{\"debug\" true}                | 1:10: ':' after the key \"debug\" is missing, there is 't'",
-                "{\"debug\": true} x             | 1:17: nothing may follow the value, but there is 'x'",
-                "{\"debug\": tru}                | 1:11: neither true, false, null, a number, a string, an array nor an object starts with 't'",
-                "{\"pidfile\": \"a               | 1:15: a string does not end: there is the end of the file",
-                "{\"data-root\": \"C:\\skep\"}   | 1:19: \\s is no escape; a backslash itself is written \\\\",
-                "[]                              | 1:1: the file must hold one JSON object, not an array",
-                "{\"default-address-pools\": [{\"base\": 1}]} | 1:29: an element of \"default-address-pools\" has a \"base\" (string) and a \"size\" (number), not \"base\" as a number",
+                "{\"shutdown-timeout\": \"15\"}  | 1:22: \"shutdown-timeout\" must be an integer, not a string",
+                "{\"debug\": true, \"debug\": 1} | 1:17: duplicate key \"debug\", first set in line 1; remove one",
+                "{\"debug\": true,}              | 1:16: expected a key in double quotes, found '}'",
+                "{\"debug\" true}                | 1:10: expected ':' after the key \"debug\", found 't'",
+                "{\"debug\": true} x             | 1:17: expected the end of the file, found 'x'",
+                "{\"debug\": tru}                | 1:11: expected true, false, null, a number, a string, an array or an object, found 't'",
+                "{\"pidfile\": \"a               | 1:15: unterminated string: found the end of the file",
+                "{\"data-root\": \"C:\\skep\"}   | 1:19: invalid escape \\s; write a backslash as \\\\",
+                "[]                              | 1:1: the file must contain a JSON object, not an array",
+                "{\"default-address-pools\": [{\"base\": 1}]} | 1:29: each element of \"default-address-pools\" must have \"base\" (a string) and \"size\" (a number), not \"base\" as a number",
             })
     void mistakesInTheFileAreToldWithTheirPlace(String json, String message) {
         assertThatThrownBy(() -> load(json)).hasMessage(file() + ":" + message);
@@ -660,12 +660,12 @@ class ConfigurationTest {
                         """))
                 .hasMessage(String.join(
                         "\n",
-                        file() + ":1:15: log-level: \"loud\": one of trace, debug, info, warn, error, fatal is wanted",
-                        file() + ":3:13: labels: \"a\": KEY=VALUE is wanted",
+                        file() + ":1:15: log-level: \"loud\": expected trace, debug, info, warn, error or fatal",
+                        file() + ":3:13: labels: \"a\": expected KEY=VALUE",
                         file()
-                                + ":4:22: shutdown-timeout: \"-2\": whole seconds from 0 to 86400 are wanted, or -1 for no"
+                                + ":4:22: shutdown-timeout: \"-2\": expected 0 to 86400 seconds, or -1 for no"
                                 + " limit",
-                        file() + ":2:9: bip: \"10.0.0.0/8\": the address of the bridge is wanted, such as 10.0.0.1/8"));
+                        file() + ":2:9: bip: \"10.0.0.0/8\": expected the bridge's own address, such as 10.0.0.1/8"));
     }
 
     @ParameterizedTest
@@ -673,38 +673,38 @@ class ConfigurationTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "{\"shutdown-timeout\": 1.5}  | 1:22: shutdown-timeout: \"1.5\": whole seconds from 0 to 86400 are wanted, or -1 for no limit",
-                "{\"shutdown-timeout\": -2}   | 1:22: shutdown-timeout: \"-2\": whole seconds from 0 to 86400 are wanted, or -1 for no limit",
-                "{\"log-level\": \"loud\"}    | 1:15: log-level: \"loud\": one of trace, debug, info, warn, error, fatal is wanted",
-                "{\"log-format\": \"xml\"}    | 1:16: log-format: \"xml\": text or json is wanted",
-                "{\"labels\": [\"a\"]}        | 1:13: labels: \"a\": KEY=VALUE is wanted",
-                "{\"labels\": [\"a=1\",\"a=2\"]} | 1:19: labels: \"a=2\": it conflicts with \"a=1\"; remove one",
-                "{\"hosts\": [\"ssh://a\"]}   | 1:12: hosts: \"ssh://a\": ssh:// is for clients only; a daemon takes unix://PATH, tcp://HOST:PORT or fd://",
-                "{\"hosts\": [\"npipe:////./pipe/docker_engine\"]} | 1:12: hosts: \"npipe:////./pipe/docker_engine\": Skep does not serve named pipes; use unix:// (it works on Windows, too) or tcp://",
-                "{\"hosts\": [\"unix://a\"]}  | 1:12: hosts: \"unix://a\": the path of a unix socket must be absolute, as in unix:///run/skep.sock",
-                "{\"hosts\": [\"tcp://a:99999\"]} | 1:12: hosts: \"tcp://a:99999\": HOST:PORT is wanted, an IPv6 address in brackets, PORT up to 65535",
-                "{\"hosts\": [\"tcp://::1:2375\"]} | 1:12: hosts: \"tcp://::1:2375\": HOST:PORT is wanted, an IPv6 address in brackets, PORT up to 65535",
-                "{\"metrics-addr\": \"localhost\"} | 1:18: metrics-addr: \"localhost\": HOST:PORT is wanted",
-                "{\"node-generic-resources\": [\"a=1\",\"a=b\"]} | 1:35: node-generic-resources: \"a=b\": \"a\" is there more than once, which only names may be, not amounts",
-                "{\"default-address-pools\": [{\"base\": \"10.0.0.0\", \"size\": 24}]} | 1:28: default-address-pools: \"base=10.0.0.0,size=24\": \"10.0.0.0\" is no network in CIDR notation, as 10.10.0.0/16 is",
-                "{\"bip\": \"172.30.0.0/16\"} | 1:9: bip: \"172.30.0.0/16\": the address of the bridge is wanted, such as 172.30.0.1/16",
-                "{\"bip\": \"fd00::1/64\"} | 1:9: bip: \"fd00::1/64\": an IPv4 subnet is wanted",
-                "{\"bip\": \"172.30.0.1/16\", \"fixed-cidr\": \"10.0.0.0/24\"} | 1:40: fixed-cidr: \"10.0.0.0/24\": it is no part of 172.30.0.0/16, the subnet of the bridge",
-                "{\"default-gateway\": \"10.0.0.1\"} | 1:21: default-gateway: \"10.0.0.1\": it is not in the subnet of the bridge, which bip or fixed-cidr names",
-                "{\"bridge\": \"br0\", \"bip\": \"10.0.0.1/24\"} | 1:26: bip: \"10.0.0.1/24\": the bridge that \"bridge\" names keeps its own address; remove one",
+                "{\"shutdown-timeout\": 1.5}  | 1:22: shutdown-timeout: \"1.5\": expected 0 to 86400 seconds, or -1 for no limit",
+                "{\"shutdown-timeout\": -2}   | 1:22: shutdown-timeout: \"-2\": expected 0 to 86400 seconds, or -1 for no limit",
+                "{\"log-level\": \"loud\"}    | 1:15: log-level: \"loud\": expected trace, debug, info, warn, error or fatal",
+                "{\"log-format\": \"xml\"}    | 1:16: log-format: \"xml\": expected text or json",
+                "{\"labels\": [\"a\"]}        | 1:13: labels: \"a\": expected KEY=VALUE",
+                "{\"labels\": [\"a=1\",\"a=2\"]} | 1:19: labels: \"a=2\": conflicts with \"a=1\"; remove one",
+                "{\"hosts\": [\"ssh://a\"]}   | 1:12: hosts: \"ssh://a\": ssh:// is for clients only; use unix://PATH, tcp://HOST:PORT or fd://",
+                "{\"hosts\": [\"npipe:////./pipe/docker_engine\"]} | 1:12: hosts: \"npipe:////./pipe/docker_engine\": named pipes are not supported; use unix:// (also available on Windows) or tcp://",
+                "{\"hosts\": [\"unix://a\"]}  | 1:12: hosts: \"unix://a\": expected an absolute socket path, such as unix:///run/skep.sock",
+                "{\"hosts\": [\"tcp://a:99999\"]} | 1:12: hosts: \"tcp://a:99999\": expected HOST:PORT, with an IPv6 address in brackets and a port up to 65535",
+                "{\"hosts\": [\"tcp://::1:2375\"]} | 1:12: hosts: \"tcp://::1:2375\": expected HOST:PORT, with an IPv6 address in brackets and a port up to 65535",
+                "{\"metrics-addr\": \"localhost\"} | 1:18: metrics-addr: \"localhost\": expected HOST:PORT",
+                "{\"node-generic-resources\": [\"a=1\",\"a=b\"]} | 1:35: node-generic-resources: \"a=b\": duplicate resource \"a\"; only named resources may be repeated",
+                "{\"default-address-pools\": [{\"base\": \"10.0.0.0\", \"size\": 24}]} | 1:28: default-address-pools: \"base=10.0.0.0,size=24\": invalid base \"10.0.0.0\": expected CIDR notation, such as 10.10.0.0/16",
+                "{\"bip\": \"172.30.0.0/16\"} | 1:9: bip: \"172.30.0.0/16\": expected the bridge's own address, such as 172.30.0.1/16",
+                "{\"bip\": \"fd00::1/64\"} | 1:9: bip: \"fd00::1/64\": expected an IPv4 subnet",
+                "{\"bip\": \"172.30.0.1/16\", \"fixed-cidr\": \"10.0.0.0/24\"} | 1:40: fixed-cidr: \"10.0.0.0/24\": not within the bridge subnet 172.30.0.0/16",
+                "{\"default-gateway\": \"10.0.0.1\"} | 1:21: default-gateway: \"10.0.0.1\": not within the bridge subnet set by bip or fixed-cidr",
+                "{\"bridge\": \"br0\", \"bip\": \"10.0.0.1/24\"} | 1:26: bip: \"10.0.0.1/24\": conflicts with \"bridge\": an existing bridge keeps its own address; remove one",
                 "{\"log-opts\": {\"max-sice\": \"1m\"}} | 1:27: log-opts: \"max-sice=1m\": unknown log opt 'max-sice' for json-file log driver",
-                "{\"default-ulimits\": {\"nofile\": {\"Soft\": 2, \"Hard\": 1}}} | 1:32: default-ulimits: \"nofile=2:1\": the soft limit is above the hard one",
+                "{\"default-ulimits\": {\"nofile\": {\"Soft\": 2, \"Hard\": 1}}} | 1:32: default-ulimits: \"nofile=2:1\": the soft limit exceeds the hard limit",
                 "{\"default-shm-size\": \"big\"} | 1:22: default-shm-size: \"big\": \"big\" is no size: write a number with k, m or g",
-                "{\"default-ipc-mode\": \"host\"} | 1:22: default-ipc-mode: \"host\": private or shareable is wanted",
+                "{\"default-ipc-mode\": \"host\"} | 1:22: default-ipc-mode: \"host\": expected private or shareable",
                 "{\"dns\": [\"here\"]} | 1:10: dns: \"here\": expected an IPv4 or IPv6 address, such as 192.168.1.1",
                 "{\"audit-syslog\": \"/dev/log\"} | 1:18: audit-syslog: \"/dev/log\": an address is wanted, such as unixgram:///dev/log, udp://HOST:PORT or tcp://HOST:PORT",
-                "{\"lan-domain\": \"local\"} | 1:16: lan-domain: \"local\": machines ask no name server for names below local, but each other; take home or home.arpa",
-                "{\"lan-domain\": \"my home\"} | 1:16: lan-domain: \"my home\": the name of a domain is wanted, such as home or home.arpa",
-                "{\"mtu\": 7} | 1:9: mtu: \"7\": 0 or a number from 68 to 65535 is wanted",
-                "{\"max-concurrent-uploads\": -1} | 1:28: max-concurrent-uploads: \"-1\": a number above 0 is wanted, or 0 for the usual one",
-                "{\"insecure-registries\": [\"ftp://a\"]} | 1:26: insecure-registries: \"ftp://a\": HOST, HOST:PORT or a network is wanted",
-                "{\"iptables\": false} | 1:14: iptables: \"false\": Skep keeps the rules that containers need in a table of its own; remove it",
-                "{\"default-address-pools\": [{\"base\": \"10.0.0.0/16\", \"size\": 8}]} | 1:28: default-address-pools: \"base=10.0.0.0/16,size=8\": size is the prefix length of the subnets, so from 16 to 32",
+                "{\"lan-domain\": \"local\"} | 1:16: lan-domain: \"local\": the domain local is reserved for mDNS; use home or home.arpa",
+                "{\"lan-domain\": \"my home\"} | 1:16: lan-domain: \"my home\": expected a domain name, such as home or home.arpa",
+                "{\"mtu\": 7} | 1:9: mtu: \"7\": expected 68 to 65535, or 0 for the default",
+                "{\"max-concurrent-uploads\": -1} | 1:28: max-concurrent-uploads: \"-1\": expected a positive integer, or 0 for the default",
+                "{\"insecure-registries\": [\"ftp://a\"]} | 1:26: insecure-registries: \"ftp://a\": expected HOST, HOST:PORT or CIDR",
+                "{\"iptables\": false} | 1:14: iptables: \"false\": cannot be disabled: Skep keeps the rules that containers need in its own nftables table; remove it",
+                "{\"default-address-pools\": [{\"base\": \"10.0.0.0/16\", \"size\": 8}]} | 1:28: default-address-pools: \"base=10.0.0.0/16,size=8\": invalid size: expected a prefix length from 16 to 32",
             })
     void badValuesAreToldWithTheirPlace(String json, String message) {
         assertThatThrownBy(() -> load(json)).hasMessage(file() + ":" + message);
@@ -717,10 +717,10 @@ class ConfigurationTest {
             value = {
                 "--tlsverfy        | unknown flag --tlsverfy; did you mean --tlsverify?",
                 "--hosts=fd://     | unknown flag --hosts; did you mean --host?",
-                "start             | skepd takes only flags, so \"start\" is one word too many",
-                "--data-root       | flag --data-root needs a value: FOLDER",
-                "--selinux-enabled | Skep does not support the flag --selinux-enabled: this engine sets no SELinux labels",
-                "-szfs             | Skep does not support the flag -s: images and containers are kept with overlayfs; remove it",
+                "start             | unexpected argument \"start\": skepd accepts only flags",
+                "--data-root       | flag --data-root requires a value: DIR",
+                "--selinux-enabled | Skep does not support the flag --selinux-enabled: Skep does not set SELinux labels",
+                "-szfs             | Skep does not support the flag -s: Skep always uses overlayfs; remove it",
             })
     void mistakesInTheCommandLineAreUsageMistakes(String argument, String message) {
         assertThatThrownBy(() -> Arguments.parse(List.of(argument)))
@@ -736,7 +736,7 @@ class ConfigurationTest {
         String flag = argument.substring(0, argument.indexOf('='));
         String value = argument.substring(argument.indexOf('=') + 1);
         assertThatThrownBy(() -> load("{}", argument))
-                .hasMessage("flag " + flag + ": \"" + value + "\": true or false is wanted");
+                .hasMessage("flag " + flag + ": \"" + value + "\": expected true or false");
     }
 
     @Test
@@ -774,7 +774,7 @@ class ConfigurationTest {
                 String json = "{\"" + foreign.key() + "\": {\"a\": [1]}}";
                 if (foreign.isHarmless()) {
                     assertThat(load(json).passed())
-                            .containsExactly(file() + ":1:2: " + foreign.key() + " changes nothing: " + foreign.hint());
+                            .containsExactly(file() + ":1:2: " + foreign.key() + " has no effect: " + foreign.hint());
                 } else {
                     assertThatThrownBy(() -> load(json))
                             .hasMessage(file() + ":1:2: Skep does not support \"" + foreign.key() + "\": "
@@ -816,8 +816,8 @@ class ConfigurationTest {
     void allKeysThatCannotBeTakenAreToldAtOnce() {
         assertThatThrownBy(() -> load("{\"userns-remap\": \"default\",\n\"debug\": 1,\n\"tsl\": true, \"ipv6\": true}"))
                 .hasMessage(file()
-                        + ":1:2: Skep does not support \"userns-remap\": containers run in the user namespace"
-                        + " of the host\n" + file() + ":2:10: \"debug\" must be a boolean, not a number\n" + file()
+                        + ":1:2: Skep does not support \"userns-remap\": containers run in the host's user"
+                        + " namespace\n" + file() + ":2:10: \"debug\" must be a boolean, not a number\n" + file()
                         + ":3:1: unknown key \"tsl\"; did you mean \"tls\"?");
     }
 
@@ -827,7 +827,7 @@ class ConfigurationTest {
                 load("{}", "--live-restore", "-s", "overlay2", "--exec-opt=native.cgroupdriver=systemd", "-D");
         assertThat(loaded.configuration().log().level()).isEqualTo(LogLevel.DEBUG);
         assertThat(loaded.explanation())
-                .contains("flag --live-restore: --live-restore changes nothing: containers outlive a stop of skepd");
+                .contains("flag --live-restore: --live-restore has no effect: containers always keep running");
         assertThat(loaded.passed()).hasSize(3);
     }
 
@@ -842,7 +842,7 @@ class ConfigurationTest {
                 .containsExactly("seccomp={\"defaultAction\": \"SCMP_ACT_ALLOW\"}");
         assertThatThrownBy(() -> load("{}", "--seccomp-profile=/no/such"))
                 .hasMessage(
-                        "flag --seccomp-profile: \"/no/such\": there is no such file, nor is it builtin or unconfined");
+                        "flag --seccomp-profile: \"/no/such\": file not found; expected a profile file, builtin or unconfined");
         assertThatThrownBy(() -> load("{\"log-driver\": \"splunk\", \"log-opts\": {\"splunk-url\": \"x\"}}"))
                 .hasMessageStartingWith(file() + ":1:16: log-driver: \"splunk\": logger: no log driver named 'splunk'");
     }
@@ -906,12 +906,12 @@ class ConfigurationTest {
 
     @ParameterizedTest
     @CsvSource({
-        "--host, flag --host needs a value: ADDRESS",
-        "-DH, flag --host needs a value: ADDRESS",
-        "-Dx, unknown flag -x; skepd --help lists those there are",
-        "--validate=no, flag --validate takes no value",
-        "--, 'skepd takes only flags, so \"--\" is one word too many'",
-        "serve, 'skepd takes only flags, so \"serve\" is one word too many'",
+        "--host, flag --host requires a value: ADDRESS",
+        "-DH, flag --host requires a value: ADDRESS",
+        "-Dx, unknown flag -x; see skepd --help",
+        "--validate=no, flag --validate does not take a value",
+        "--, 'unexpected argument \"--\": skepd accepts only flags'",
+        "serve, 'unexpected argument \"serve\": skepd accepts only flags'",
     })
     void aMistakeInTheFlagsIsNamed(String word, String message) {
         assertThatThrownBy(() -> Arguments.parse(List.of(word))).hasMessage(message);
@@ -922,6 +922,13 @@ class ConfigurationTest {
         assertThat(Arguments.usage())
                 .contains(Arrays.stream(Key.values()).map(key -> key.flag).toList())
                 .contains("--config-file", "--validate", "--version");
+    }
+
+    @Test
+    void helpShowsDefaults() {
+        assertThat(Arguments.usage().replaceAll("\\s+", " "))
+                .contains("--data-root DIR root directory of persistent state (default: /var/lib/skep)")
+                .contains("--ipv6 enable IPv6 on the default bridge --label");
     }
 
     private static GenericResource named(String kind, String value) {

@@ -43,14 +43,14 @@ class JsonParserTest {
     void nestingIsBounded() {
         assertThatThrownBy(() -> parse("[".repeat(100_000)))
                 .isInstanceOf(JsonParser.SyntaxException.class)
-                .hasMessage("nested more than 32 deep");
+                .hasMessage("nested more than 32 levels deep");
     }
 
     @Example
     void anAddressThatIsNoneIsRefused() {
         assertThatThrownBy(() -> Host.parse("tcp://0.:2376", true, Path.of("/run/skep.sock")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("\"0.\" is no IP address");
+                .hasMessage("invalid IP address \"0.\"");
         readsOrRefuses("{\"hosts\": [\"tcp://0.:2376\"]}".getBytes(StandardCharsets.UTF_8));
     }
 

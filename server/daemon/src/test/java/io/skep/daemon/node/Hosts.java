@@ -50,7 +50,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Nodes in one process, each with a loopback address and a data folder of its own, as if on machines of their own. */
+/** Runs several nodes in one process, each with its own loopback address and data directory. */
 final class Hosts implements AutoCloseable {
     static final Duration SOON = Duration.ofSeconds(40);
 

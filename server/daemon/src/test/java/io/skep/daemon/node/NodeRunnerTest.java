@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole nodes, with their managers, logs and certificates, on the loopback addresses of this machine. */
+/** Tests complete nodes, with managers, Raft logs and certificates, on loopback addresses. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class NodeRunnerTest {
     @TempDir

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The texts are those of dockerd 20.10 on a machine with the same addresses. */
+/** The expected messages are those of dockerd 20.10 on a host with the same addresses. */
 class SwarmAddressesTest {
     private static final SwarmAddresses ONE = new SwarmAddresses(List.of(
             nic("eth0", "10.81.0.2", "fe80::1"),

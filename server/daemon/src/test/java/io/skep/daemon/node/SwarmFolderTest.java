@@ -45,7 +45,7 @@ class SwarmFolderTest {
         Files.writeString(root.resolve("swarm/skep-state.json"), "{\"listen_address\": ");
         assertThatThrownBy(() -> new SwarmFolder(root).setup())
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("skep-state.json is damaged");
+                .hasMessageContaining("skep-state.json is corrupt");
     }
 
     @Test

@@ -147,7 +147,7 @@ class WrongClocksTest {
         try {
             assertThatThrownBy(() -> CAGrpc.newBlockingStub(connection.channel())
                             .getRootCACertificate(GetRootCACertificateRequest.getDefaultInstance()))
-                    .hasMessageContainingAll("rejects the manager's certificate", "expired on", "and it is");
+                    .hasMessageContainingAll("rejects the manager's certificate", "expired on", "the current time is");
         } finally {
             connection.close();
         }

@@ -1,0 +1,5 @@
+/** The CA, server certificates and client bundles for mutual TLS on the Docker API. */
+@NullMarked
+package io.skep.certs.api;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,32 @@
+package io.skep.cli;
+
+import io.skep.common.ControlCharacters;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the fields of a JSON response as printable text. */
+final class JsonFields {
+    private JsonFields() {}
+
+    static String text(Map<?, ?> object, String key) {
+        return printable(object.get(key));
+    }
+
+    static List<String> texts(Map<?, ?> object, String key) {
+        return object.get(key) instanceof List<?> list
+                ? list.stream().map(JsonFields::printable).toList()
+                : List.of();
+    }
+
+    static List<Map<?, ?>> objects(Map<?, ?> object, String key) {
+        return object.get(key) instanceof List<?> list
+                ? list.stream().<Map<?, ?>>map(element -> (Map<?, ?>) element).toList()
+                : List.of();
+    }
+
+    /** Escapes control characters, so that a task's error message cannot control the terminal. */
+    static String printable(@Nullable Object value) {
+        return ControlCharacters.escape(String.valueOf(value).replaceAll("\\s+", " "));
+    }
+}

@@ -7,9 +7,6 @@ import java.util.random.RandomGenerator;
 
 /** Computes when a node renews its certificate. Pure: the caller supplies time and randomness. */
 public final class RenewalSchedule {
-    /** How long to wait before looking again when the certificate cannot be read. */
-    public static final Duration UNREADABLE_RETRY = Duration.ofMinutes(5);
-
     /** How long to wait before a renewal that a manager asked for, or that a change of role needs. */
     public static final Duration FORCED_DELAY = Duration.ofMillis(500);
 

@@ -535,7 +535,7 @@ final class LocalNetworkingTest {
         if (!PortReservations.hasSctp()) {
             assertRefused(
                     EngineException.Kind.INVALID,
-                    "port 80/sctp cannot be published: the kernel of this machine has no SCTP",
+                    "failed to publish port 80/sctp: the kernel has no SCTP support",
                     () -> made("", TestEngine.asked(publishing("bridge", "80/sctp", "9001"), "true")));
         }
     }
@@ -604,7 +604,7 @@ final class LocalNetworkingTest {
                         .build()));
         assertRefused(
                 EngineException.Kind.INVALID,
-                "the option \"speed\" of a network is not supported",
+                "unsupported network option \"speed\"",
                 () -> networks.create(
                         network("fast").putOptions("speed", "high").build()));
         assertRefused(
@@ -748,14 +748,14 @@ final class LocalNetworkingTest {
         CreateNetwork.Builder lan = network("lan").setDriver("macvlan").setIpam(ofTheHouse());
         assertRefused(
                 EngineException.Kind.INVALID,
-                "none is named: write -o parent=LINK with one of lo, ",
+                "none was specified; use -o parent=INTERFACE with one of lo, ",
                 () -> networks.create(lan.build()));
         lan.putOptions("parent", "eth7");
-        assertRefused(EngineException.Kind.INVALID, "there is no eth7", () -> networks.create(lan.build()));
+        assertRefused(EngineException.Kind.INVALID, "eth7 was not found", () -> networks.create(lan.build()));
         lan.putOptions("parent", "uplink").putOptions("macvlan_mode", "fast");
         assertRefused(
                 EngineException.Kind.INVALID,
-                "the option \"macvlan_mode=fast\" of a macvlan network is not supported",
+                "unsupported macvlan network option \"macvlan_mode=fast\"",
                 () -> networks.create(lan.build()));
 
         networks.create(network("shared")
@@ -770,7 +770,7 @@ final class LocalNetworkingTest {
                     .isEqualTo("hole");
         } else {
             assertThatThrownBy(() -> sleeper("hole", mode("shared")))
-                    .hasMessageContaining("the kernel of this machine has no links of the kind ipvlan");
+                    .hasMessageContaining("the kernel has no ipvlan support");
         }
     }
 
@@ -792,7 +792,7 @@ final class LocalNetworkingTest {
             networks.remove("two");
             assertThat(in(host, "ip", "link")).contains("uplink.9@").doesNotContain("uplink.50");
         } else {
-            assertRefused(EngineException.Kind.INTERNAL, "module 8021q", () -> networks.create(lan.build()));
+            assertRefused(EngineException.Kind.INTERNAL, "8021q module", () -> networks.create(lan.build()));
             assertThat(networks.all()).extracting(NetworkRecord::getName).doesNotContain("lan");
         }
     }
@@ -929,7 +929,7 @@ final class LocalNetworkingTest {
         Path root = namespaces.resolve("lent");
         ContainerRecord bee = record(HostConfig.getDefaultInstance()).build();
         assertThatThrownBy(() -> otherEngine(root, with(bridgeOfOthers("br7"))))
-                .hasMessage("there is no bridge br7, which the configuration names; make it first");
+                .hasMessage("configured bridge br7 not found; create it first");
         in(host, "ip", "link", "add", "br7", "type", "bridge");
         in(host, "ip", "address", "add", "172.29.9.5/24", "dev", "br7");
         String lent = in(host, "ip", "-4", "-o", "address", "show", "br7");

@@ -735,7 +735,7 @@ final class ImagesTest {
         assertThatThrownBy(() -> load(cut)).isInstanceOf(EngineException.class);
         byte[] changed = archive.clone();
         changed[1800] ^= 1;
-        assertThatThrownBy(() -> load(changed)).hasMessageContaining("but the image's configuration names");
+        assertThatThrownBy(() -> load(changed)).hasMessageContaining("but the image config expects");
         assertThatThrownBy(() -> load("no archive at all".getBytes(StandardCharsets.UTF_8)))
                 .isInstanceOf(EngineException.class);
         byte[] layout = TestImages.layout("docker.io/library/bad:1", Map.of("amd64", image));

@@ -369,7 +369,7 @@ class AccessOverTlsTest {
         String hidden = node.equals(FakeCluster.MANAGER_ID) ? "board2" : "board1";
 
         assertThat(ask("vera", "GET /skep/why/shop_far", "").body())
-                .contains("pending: no node can take it", "\"Names\":[\"" + seen + "\"],\"More\":1")
+                .contains("pending: no suitable node", "\"Names\":[\"" + seen + "\"],\"More\":1")
                 .doesNotContain(hidden);
         assertThat(ask("root", "GET /skep/why/shop_far", "").body()).contains(seen, hidden);
         assertThat(ask("vera", "GET /skep/why/" + seen, "").body()).doesNotContain("bank");

@@ -108,7 +108,7 @@ class BuildCacheTest {
                 .contains("lint violation found for rules: MaintainerDeprecated");
         assertThat(docker.run("buildx", "build", "--call", "outline", context.toString())
                         .err())
-                .contains("the request frontend.outline is not there: use --check");
+                .contains("frontend request frontend.outline is not supported: only --check is");
     }
 
     @Test
@@ -183,7 +183,7 @@ class BuildCacheTest {
         Files.writeString(context.resolve("Dockerfile"), "FROM scratch\nCOPY Dockerfile /\nRUN [\"/x\"]\n");
         DockerCli.Result refused =
                 docker.run("buildx", "build", "--platform", "linux/amd64,linux/mips64le", context.toString());
-        assertThat(refused.err()).contains("RUN needs the platform linux/mips64le", "Dockerfile:3");
+        assertThat(refused.err()).contains("RUN requires platform linux/mips64le", "Dockerfile:3");
         assertThat(docker.run(
                                 "buildx",
                                 "build",
@@ -193,7 +193,7 @@ class BuildCacheTest {
                                 "type=local,platform-split=false,dest=" + folder,
                                 context.toString())
                         .err())
-                .contains("platform-split=false is not there for several platforms");
+                .contains("platform-split=false is not supported for multi-platform builds");
     }
 
     private String run(String image) throws Exception {

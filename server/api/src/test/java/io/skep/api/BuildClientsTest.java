@@ -233,8 +233,8 @@ class BuildClientsTest {
 
     @Test
     void refusesByName() throws Exception {
-        assertThat(build("# syntax=bee/yaml\nsteps: []\n").err()).contains("the frontend \"bee/yaml\" is not there");
-        assertThat(build("FROM bb\n", "--sbom=true").err()).contains("the attestation sbom is not there");
+        assertThat(build("# syntax=bee/yaml\nsteps: []\n").err()).contains("frontend \"bee/yaml\" is not supported");
+        assertThat(build("FROM bb\n", "--sbom=true").err()).contains("attestation sbom is not supported");
         String ofHost = "# syntax=docker/dockerfile:1.7-labs\nFROM bb\nRUN --network=host cat /etc/hosts\n";
         assertThat(build(ofHost).err()).contains("network.host is not allowed");
         assertThat(built(ofHost, "--allow=network.host", "--add-host=gate:host-gateway"))

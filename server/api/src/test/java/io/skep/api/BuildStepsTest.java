@@ -241,7 +241,8 @@ class BuildStepsTest {
             assertThatThrownBy(build::get).hasCauseInstanceOf(InterruptedException.class);
             assertThat(served.engine.containers().all()).isEmpty();
             assertThat(log.others())
-                    .noneMatch(line -> line.contains("may be left") || line.contains("cannot be written"));
+                    .noneMatch(line -> line.contains("failed to clean up after a failed start")
+                            || line.contains("failed to save record"));
         }
     }
 

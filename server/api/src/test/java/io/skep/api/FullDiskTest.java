@@ -32,7 +32,7 @@ class FullDiskTest {
                 }
                 Path filling = disk.resolve("filling");
                 fill(filling);
-                log.await("Output of the container bee is not kept in its log: No space left on device");
+                log.await("container bee: failed to write log, output is dropped: No space left on device");
                 int full = number(docker.ok("exec", "bee", "cat", "/now"));
                 while (number(docker.ok("exec", "bee", "cat", "/now")) < full + 50) {
                     Thread.onSpinWait();
@@ -51,7 +51,7 @@ class FullDiskTest {
                         .map(FullDiskTest::number)
                         .toList();
                 assertThat(kept).isSorted().doesNotHaveDuplicates().startsWith(1, 2, 3);
-                assertThat(log.others()).noneMatch(line -> line.contains("is not kept in its log"));
+                assertThat(log.others()).noneMatch(line -> line.contains("failed to write log"));
             } finally {
                 docker.run("rm", "-f", "bee");
                 run("umount", "-l", disk.toString());

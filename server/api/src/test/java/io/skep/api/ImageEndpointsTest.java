@@ -144,7 +144,7 @@ final class ImageEndpointsTest {
         assertThat(docker.run("pull", address + "/hive/none:1").err())
                 .contains("manifest for " + address + "/hive/none:1 not found: manifest unknown");
         Files.writeString(saved, "this is no archive");
-        assertThat(docker.run("load", "-i", saved.toString()).err()).contains("the archive cannot be loaded");
+        assertThat(docker.run("load", "-i", saved.toString()).err()).contains("failed to load archive");
         assertThat(docker.run("search", "bee").err()).contains("searching registries is not supported");
         assertThat(docker.ok("image", "prune", "-af")).contains("deleted: " + id);
         assertThat(docker.ok("images", "-q")).isEmpty();

@@ -51,12 +51,14 @@ class WhyEndpointsTest {
                  "Placement": {"Constraints": ["node.hostname==board7"]}}}""", PATIENCE);
 
         assertThat(get("/skep/why/web"))
-                .contains("\"Kind\":\"service\"", "\"Name\":\"web\",\"Summary\":\"0 of 1 task run\"")
-                .contains("\"Subjects\":[\"web.1\"],\"More\":0,\"Text\":\"pending: no node can take it\"")
-                .contains("\"Reasons\":[\"is not node.hostname==board7\"]")
+                .contains("\"Kind\":\"service\"", "\"Name\":\"web\",\"Summary\":\"0/1 tasks running\"")
+                .contains("\"Subjects\":[\"web.1\"],\"More\":0,\"Text\":\"pending: no suitable node\"")
+                .contains("\"Reasons\":[\"constraint node.hostname==board7 not satisfied\"]")
                 .contains("did you mean node.hostname==board1?\",\"Command\":\"docker service update --constraint-rm");
-        assertThat(get("/skep/why/web.1")).contains("\"Kind\":\"task\"", "is not node.hostname==board7");
-        assertThat(get("/skep/why/board1")).contains("\"Kind\":\"node\"", "is not node.hostname==board7");
+        assertThat(get("/skep/why/web.1"))
+                .contains("\"Kind\":\"task\"", "constraint node.hostname==board7 not satisfied");
+        assertThat(get("/skep/why/board1"))
+                .contains("\"Kind\":\"node\"", "constraint node.hostname==board7 not satisfied");
     }
 
     @Test

@@ -131,7 +131,7 @@ class SkepdTest {
         refused(skepd, port, foreignClient, "signed by an unknown CA");
         refused(skepd, port, ours.client("late", -1), "has expired");
         refused(skepd, port, ours.stranger(), "sent no certificate");
-        refused(skepd, port, ours.server("not-a-client", 2), "not meant for clients");
+        refused(skepd, port, ours.server("not-a-client", 2), "not valid for client authentication");
     }
 
     private void refused(Program skepd, int port, Path client, String reason) throws Exception {
@@ -333,7 +333,7 @@ class SkepdTest {
         Program fourth = start(
                 host(socket()), "--data-root=" + folder.resolve("fourth"), "--pidfile=" + folder.resolve("fourth.pid"));
         assertThat(fourth.exitCode()).isEqualTo(1);
-        assertThat(fourth.lines()).last().asString().contains("another process listens on it");
+        assertThat(fourth.lines()).last().asString().contains("socket is in use by another process");
         assertThat(first.isAlive()).isTrue();
         assertThat(docker(socket(), "version", "--format", "{{.Server.Version}}"))
                 .isNotEmpty();
@@ -365,7 +365,7 @@ class SkepdTest {
                 "--data-root=/dev/null                         | 1 | skepd: failed to create data-root /dev/null: a file with that name already exists",
                 "--tlsverify --tlscert=/no --tlscacert=/no     | 1 | skepd: TLS: /no does not exist",
                 "-H=tcp://127.0.0.1:1 -H=tcp://no.invalid:2376 --insecure-plain-tcp | 1 | skepd: tcp://no.invalid:2376: failed to resolve \"no.invalid\"; check the name, or use an IP address",
-                "--group=no-such-group                         | 1 | skepd: unix://FOLDER/s.sock: there is no group 'no-such-group'; make it, or name another one",
+                "--group=no-such-group                         | 1 | skepd: unix://FOLDER/s.sock: group 'no-such-group' not found; create it or use another group",
             })
     void mistakesAreOneLine(String flags, int exitCode, String message) throws Exception {
         List<String> all = new ArrayList<>(List.of(host(socket()), "--log-level=error"));

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** Waits for what another process does, where nothing but asking again tells. */
+/** Polls for a condition in another process, where there is no event to wait for. */
 final class Await {
     private static final long PERIOD_NANOS_MIN = 50_000_000;
     private static final long PERIOD_NANOS_MAX = 500_000_000;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Images that nodes have from each other. */
+/** Tests image sharing between nodes. */
 @ExtendWith(Evidence.class)
 class ClusterImagesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);

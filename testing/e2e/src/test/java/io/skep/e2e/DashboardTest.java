@@ -8,7 +8,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A person's walk through the page of {@code skep dashboard}, in a real browser, over a real cluster. */
+/** Tests {@code skep dashboard} in a real browser against a real cluster. */
 @ExtendWith(Evidence.class)
 class DashboardTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
@@ -41,25 +41,25 @@ class DashboardTest {
             String address = Objects.requireNonNull(server.inputReader().readLine());
             assertThat(address).startsWith("http://127.0.0.1:");
             browser.open(address);
-            browser.awaits("2 of 3 tasks run");
+            browser.awaits("2 of 3 tasks running");
 
             browser.click(board.name());
             browser.awaits("rack=a\\u009b\\u202e");
             browser.click("All services");
 
             browser.click("lost");
-            browser.awaits("has no label disk");
+            browser.awaits("missing label disk");
             browser.click("All services");
 
             browser.click("web");
-            browser.click("Log");
+            browser.click("Logs");
             browser.awaits("<b>hello</b> from 1\\u202e");
             browser.click("web");
 
             browser.click("Scale …");
             browser.awaits("docker service scale web=2");
             browser.type("3");
-            browser.awaits("1 more task starts, where there is room.");
+            browser.awaits("1 more task starts on nodes with free capacity.");
             browser.click("Scale");
             browser.awaits("3 of 3");
             swarm.awaitRunning(board, "web", 3);
@@ -71,7 +71,7 @@ class DashboardTest {
             browser.awaits("42 tasks");
 
             browser.open(address);
-            browser.awaits("This address has been used");
+            browser.awaits("This URL has already been used");
         } finally {
             server.destroy();
             server.waitFor();

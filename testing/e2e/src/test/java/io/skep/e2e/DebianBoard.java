@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A host with a throw-away root, systemd and sshd, on which packages may be installed. Its user is {@code pi}. */
+/** A host with a disposable root file system, systemd and sshd, for installing packages. Its user is {@code pi}. */
 final class DebianBoard {
     private static final Path BOOT = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data/boot");
 

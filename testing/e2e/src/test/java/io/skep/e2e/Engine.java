@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** What runs on a host: Skep, or a stock Docker Engine to compare with. */
+/** The daemon that a host runs: Skep, or Docker Engine for comparison. */
 enum Engine {
     SKEP,
     DOCKER,

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Skep nodes that run containers themselves: in a swarm of their own, and as workers of stock managers. */
+/** Tests Skep nodes that run containers, in a Skep cluster and as workers of Docker managers. */
 @ExtendWith(Evidence.class)
 class EngineSwarmTest {
     private final Lab lab = new Lab("engsw", "10.98.0");

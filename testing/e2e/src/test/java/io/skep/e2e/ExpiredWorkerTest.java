@@ -15,7 +15,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A worker of Skep that slept until its certificate expired, under a manager of Docker, which renews no such one. */
+/**
+ * Tests a Skep worker whose certificate expired while it was offline, under a Docker manager, which does not renew
+ * expired certificates.
+ */
 @ExtendWith(Evidence.class)
 class ExpiredWorkerTest {
     private final Lab lab = new Lab("expir", "10.62.2");

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a cluster of three Skep managers and two Docker workers survives. Each test leaves it whole for the next. */
+/**
+ * Tests the failures that a cluster of three Skep managers and two Docker workers tolerates. Each test leaves the
+ * cluster healthy for the next.
+ */
 @ExtendWith(Evidence.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -116,7 +119,7 @@ class FailuresTest {
                 () -> swarm.node(other, leader).equals("Down Drain Unreachable"),
                 () -> swarm.nodes(other).toString());
         // The next leader found that out, and did not wait for reports that stay away.
-        assertThat(managerLogs()).contains("manager " + id + " is silent");
+        assertThat(managerLogs()).contains("manager is unreachable, reporting its node as down node.id=" + id);
         assertThat(swarm.leader(other)).isNotSameAs(leader);
         assertThat(leader.docker("service", "create", "--detach", "--name", "lost", "bb:1")
                         .expectFailure())
@@ -150,7 +153,7 @@ class FailuresTest {
                 () -> asked.docker("service", "ps", "steady").out());
         assertThat(swarm.node(asked, dead)).startsWith("Down");
         // Its connection said so, long before the next heartbeat was due.
-        assertThat(managerLogs()).contains("node " + id + " is silent");
+        assertThat(managerLogs()).contains("session expired node.id=" + id + ": node is unreachable");
         dead.powerOn();
         dead.restart();
         swarm.assertAllReady(asked);

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** One machine of a {@link Lab}: namespaces with an address, an engine and its docker socket. */
+/** One host of a {@link Lab}: a set of namespaces with an IP address, a daemon and its Docker socket. */
 final class Host {
     private static final int SETTLED_SECONDS = 30;
 

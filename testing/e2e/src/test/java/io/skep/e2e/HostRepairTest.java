@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Published ports answer again, without an operator, after other programs have changed the hosts' network state. */
+/** Tests that published ports recover without an operator after other programs change a host's network state. */
 @ExtendWith(Evidence.class)
 class HostRepairTest {
     private static final int SERVICE_PORT = 8080;

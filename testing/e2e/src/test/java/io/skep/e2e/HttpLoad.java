@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One HTTP client per host that sends request after request to a published port, each on a new connection. The pause
- * between requests leaves processor time for the cluster.
+ * Sends continuous HTTP requests to a published port, with one client per host and a new connection per request. The
+ * pause between requests leaves CPU time for the cluster.
  */
 final class HttpLoad implements AutoCloseable {
     static final int PORT = 8080;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the README says of an installation on machines of one's own: archive, certificates, service, first command. */
+/** Tests the installation steps in the README: archive, certificates, systemd service and first command. */
 class InstallTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
     private static final boolean ARM = System.getProperty("os.arch").equals("aarch64");

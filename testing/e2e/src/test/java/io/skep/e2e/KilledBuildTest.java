@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A build whose daemon is killed while a program of it runs. */
+/** Tests recovery after the daemon is killed during a RUN step. */
 @ExtendWith(Evidence.class)
 class KilledBuildTest {
     private final Lab lab = new Lab("kill", "10.87.8");

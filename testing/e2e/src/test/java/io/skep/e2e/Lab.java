@@ -12,8 +12,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
 /**
- * The hosts of one test class, on one switch. Closing it ends every process, namespace, mount and file it made, and
- * fails when something is left, or when the networks of a node were other than they should be.
+ * The hosts of one test class, connected to one bridge. Closing it removes every process, namespace, mount and file
+ * that it created, and fails if anything leaks or if a node's network state differed from the desired state.
  */
 final class Lab implements AutoCloseable {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));

@@ -13,17 +13,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether the history of one register could have come from one that does each operation at one instant between
- * its begin and its end.
+ * Checks that the history of one register is linearizable: that every operation can take effect at a single instant
+ * between its invocation and its response.
  *
- * <p>The search is that of Wing and Gong: of the operations that began before any other that is still to be placed
- * ended, each is tried as the next. Lowe's addition makes it quick: a set of placed operations that was reached before
- * with the same state is not searched again. Operations of unknown outcome never end; they are placed where they change
- * the state, or not at all. Since histories are checked by register, this is as strong as checking the whole
- * (linearizability is local).
+ * <p>It uses the Wing and Gong search: each operation that was invoked before any remaining operation completed is
+ * tried as the next one. Lowe's memoization makes it fast: a set of linearized operations that was already reached with
+ * the same state is not searched again. Operations with an unknown outcome never complete; they are linearized where
+ * they change the state, or not at all. Linearizability is local, so checking each register separately is as strong as
+ * checking the whole history.
  *
- * <p>Beside it, what registers with values of their own make easy to see: a value has one version, for it was written
- * once, and a version has one value.
+ * <p>Because written values are unique, it also checks that each value has one version and each version has one value.
  */
 final class Linearizability {
     /** Sets of placed operations that are remembered before the search gives up, which counts as a failure. */
@@ -33,7 +32,7 @@ final class Linearizability {
 
     private record Placed(Point call, String before) {}
 
-    /** The begin or the end of an operation in the list of those that are still to be placed. */
+    /** An invocation or response in the list of operations that are not linearized yet. */
     private static final class Point {
         private final int number;
         private final boolean begins;
@@ -192,7 +191,10 @@ final class Linearizability {
         return points;
     }
 
-    /** The longest order that was found, the state after it, and what can then not be placed before it ended. */
+    /**
+     * The longest linearization found, the resulting state, and the operation that cannot be linearized before its
+     * response.
+     */
     private record Furthest(
             List<Operation> placed, String state, @Nullable Operation stuck) {
         String explanation() {

@@ -12,7 +12,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** The checker of the torture test: what it accepts, what it refuses, and that it agrees with trying all orders. */
+/**
+ * Tests which histories the linearizability checker accepts and rejects, and that it agrees with a brute-force search.
+ */
 class LinearizabilityTest {
     private static final long NEVER = Long.MAX_VALUE;
 

@@ -10,7 +10,10 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The load generator against managers of both kinds: small, so that it is known to work when figures are wanted. */
+/**
+ * Runs the load generator at small scale against Skep and Docker managers, so that it is known to work before a
+ * benchmark.
+ */
 class LoadTest {
     private static final int AGENTS = 20;
 

@@ -9,7 +9,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code skep up} and {@code skep down}, the README's first example, beside any local cluster that this machine has.
+ * Tests {@code skep up} and {@code skep down}, the first example in the README, without disturbing an existing local
+ * cluster.
  */
 class LocalClusterTest {
     private static final String STATE = "/var/tmp/skep-e2e-local";
@@ -40,7 +41,7 @@ class LocalClusterTest {
         } finally {
             down = skep("down");
         }
-        assertThat(down.expect()).isEqualTo("nothing is left");
+        assertThat(down.expect()).isEqualTo("local cluster removed");
         assertThat(Path.of(STATE)).doesNotExist();
     }
 }

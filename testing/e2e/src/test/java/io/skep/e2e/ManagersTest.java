@@ -13,8 +13,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What an operator does with managers: locks them, promotes and demotes them, takes them out, rescues a cluster that
- * lost most of them, and moves all at once. Host 4 is a Docker worker that runs a service all the while.
+ * Tests manager operations: autolock, promotion, demotion, removal, recovery from quorum loss, and changing all
+ * addresses at once. Host 4 is a Docker worker that runs a service throughout.
  */
 @ExtendWith(Evidence.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The machines that the manual's examples name: the manager oak, on which the examples run; the worker pi-4, also
- * called elm, without an engine; and ash, also called pi-1, without a daemon. Each has an sshd.
+ * The hosts that the manual's examples refer to: the manager oak, on which the examples run; the worker pi-4 (alias
+ * elm), without a container engine; and ash (alias pi-1), without a daemon. Each runs sshd.
  */
 final class ManualCluster implements AutoCloseable {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));

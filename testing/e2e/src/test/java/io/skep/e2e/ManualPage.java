@@ -30,7 +30,7 @@ final class ManualPage {
     private final List<Step> steps = new ArrayList<>();
     private final List<Marker> markers = new ArrayList<>();
 
-    /** A shell command, and the line of the block that it is from. */
+    /** A shell command and the line number of its code block. */
     record Step(int line, String command, boolean fails) {}
 
     private record Marker(String kind, String prefix, String text) {}

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Who reaches what through the routing mesh, and what nodes report when a port or a path is not usable. */
+/**
+ * Tests reachability through the routing mesh, and the conditions that nodes report when a port or a data path is
+ * unusable.
+ */
 @ExtendWith(Evidence.class)
 class MeshPathsTest {
     private static final String IMAGE = "perl:1";

@@ -25,17 +25,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Breaks the managers of a cluster, their disks and the links between them, and mends them again; what and when is
- * drawn from a seed.
+ * Injects and heals faults in the managers of a cluster, their disks and the links between them. A seed determines the
+ * faults and their timing.
  *
- * <p>A round breaks one thing, or two that touch different managers, holds it for a while and mends it. The manager
- * that leads is the victim every other time. After some rounds all is mended and the cluster has to take writes and
- * reads on every manager again within {@link #RECOVERY}: an engine that is gone though nobody killed it, or a cluster
- * that stays silent, is a finding like a wrong answer is.
+ * <p>Each round injects one fault, or two on different managers, holds them for a while and heals them. The leader is
+ * targeted about half the time. Every few rounds, with all faults healed, every manager must serve writes and reads
+ * again within {@link #RECOVERY}. A daemon that exits on its own or a cluster that stays unavailable is a failure, like
+ * a wrong response.
  *
- * <p>A loss of power is a real one: the file system of the host, on a disk of its own, is shut down without its journal
- * being written, so that exactly what was synced is there afterwards. On top of it the newest file of the log may get a
- * torn tail: a part of what was written but not synced, zeros, or rubbish.
+ * <p>Power loss is realistic: the host's file system, on its own disk, is shut down without flushing the journal, so
+ * exactly the synced data survives. The newest Raft log file may also get a torn tail: part of the unsynced data,
+ * zeros, or random bytes.
  */
 final class Nemesis {
     /**
@@ -46,7 +46,7 @@ final class Nemesis {
 
     private static final Pattern LEADER = Pattern.compile("\"Hostname\":\"([^\"]+)\"|\"Leader\":true");
 
-    /** What is broken. */
+    /** A kind of fault, with its relative frequency. */
     enum Fault {
         KILL(10),
         POWER_LOSS(14),
@@ -72,13 +72,13 @@ final class Nemesis {
         }
     }
 
-    /** A fault that is in force, and how it ends. */
+    /** An active fault and the action that heals it. */
     private record Broken(Fault fault, List<Host> victims, Runnable mend) {}
 
-    /** The way of packets into a host from another. */
+    /** One direction of the network link between two hosts. */
     private record Link(Host at, Host from) {}
 
-    /** From this time on, whether a majority ran that no fault touched, or that answered since. */
+    /** Records whether, from a point in time, a majority of managers was unaffected by faults or had recovered. */
     record Health(long nanos, boolean majority) {}
 
     private final List<Host> hosts;

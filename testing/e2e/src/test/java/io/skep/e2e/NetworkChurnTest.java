@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Services with networks and ports come and go, and the kernels are afterwards as they were before. */
+/** Creates and removes services with networks and ports, and checks that no kernel state leaks. */
 @ExtendWith(Evidence.class)
 class NetworkChurnTest {
     private static final int SERVICES = Integer.getInteger("skep.soak.services", 40);

@@ -7,7 +7,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Problems of a worker's host reach the managers, appear with their fix in all three commands, and go away again. */
+/**
+ * Tests that the conditions of a worker reach the managers, appear with their fix in all three commands, and are
+ * cleared.
+ */
 @ExtendWith(Evidence.class)
 class NodeConditionsTest {
     private static final String FULL = "is full or nearly full";

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A lone manager and a worker with a published task, while addresses change, a disk fills and the worker is cloned. */
+/**
+ * Tests a single manager and a worker with a published task through address changes, a full disk and a cloned worker.
+ */
 @ExtendWith(Evidence.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

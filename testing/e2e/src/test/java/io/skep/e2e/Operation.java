@@ -3,17 +3,17 @@ package io.skep.e2e;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one client asked of one register, and what it heard. A register is an object of the cluster, known by its name:
- * absent, or there with a value. Each value is written by one operation only and begins with the <em>incarnation</em>,
- * the part up to the first dot, which all values of an object share from its creation to its removal.
+ * One client operation on a register, with its outcome. A register is a named cluster object that is either absent or
+ * holds a value. Each value is written by exactly one operation and starts with the <em>incarnation</em>: the part
+ * before the first dot, which all values of an object share from its creation to its removal.
  *
- * @param client who asked
- * @param manager number of the manager that was asked
- * @param expected of a swap, the value to be replaced; of a removal, the incarnation; else empty
- * @param value what a creation or a swap writes, or what a read saw; empty when the register is absent
- * @param version of a read, the version that came with the value; else 0
- * @param begin when it was asked, in nanoseconds of a clock of the whole history
- * @param end when the answer came; of no meaning when the outcome is unknown
+ * @param client the client number
+ * @param manager the number of the manager that received the request
+ * @param expected the value that a swap replaces, or the incarnation that a removal targets; otherwise empty
+ * @param value the value written by a create or swap, or returned by a read; empty if the register is absent
+ * @param version the version returned by a read; otherwise 0
+ * @param begin the invocation time, in nanoseconds on a clock shared by the whole history
+ * @param end the response time; meaningless if the outcome is unknown
  */
 record Operation(
         int client,
@@ -27,7 +27,7 @@ record Operation(
         Outcome outcome) {
     static final String ABSENT = "";
 
-    /** What was asked for. */
+    /** The type of an operation. */
     enum Action {
         CREATE,
         READ,
@@ -35,7 +35,7 @@ record Operation(
         REMOVE
     }
 
-    /** What the client knows afterwards. */
+    /** The outcome of an operation as the client observed it. */
     enum Outcome {
         /** It happened. */
         DONE,

@@ -1,6 +1,6 @@
 package io.skep.e2e;
 
-/** The same operations with the docker CLI of Debian 12, which may be much older than the one that the shell finds. */
+/** Runs {@link OperationsTest} with the Docker CLI of Debian 12, which may be much older than the one on the PATH. */
 class OperationsOfDebianClientTest extends OperationsTest {
     @Override
     String cli() {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** An ordinary stack on two nodes of Skep and a stock Docker Engine, which share its overlay network. */
+/** Tests a stack on two Skep nodes and a Docker Engine that share its overlay network. */
 @ExtendWith(Evidence.class)
 class OverlayTest {
     private static final String STACK = """

@@ -9,7 +9,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Published ports on Skep's nodes: every node answers, tasks see who asks, and updates lose no request. */
+/**
+ * Tests published ports on Skep nodes: every node responds, tasks see the client address, and updates lose no requests.
+ */
 @ExtendWith(Evidence.class)
 class PublishedPortsTest {
     private static final int PORT = HttpLoad.PORT;

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** A registry of images on this machine, which the hosts of a lab reach; it speaks plain HTTP. */
+/** A plain-HTTP image registry on this machine, reachable from the hosts of a lab. */
 final class Registry implements AutoCloseable {
     private static final int PORT = 5080;
 

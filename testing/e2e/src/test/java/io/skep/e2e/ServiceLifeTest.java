@@ -8,7 +8,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** From {@code swarm init} to five nodes, and a service through its whole life. */
+/** Grows a cluster from {@code swarm init} to five nodes, and takes a service through its lifecycle. */
 @ExtendWith(Evidence.class)
 class ServiceLifeTest {
     private final Lab lab = new Lab("life", "10.91.0");

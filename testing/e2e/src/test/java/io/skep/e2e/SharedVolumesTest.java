@@ -10,7 +10,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Data on a file system that comes later than the engine, and goes: one of FUSE, as GlusterFS is. */
+/**
+ * Tests volumes on a FUSE file system, like GlusterFS, that is mounted after the daemon starts and later disappears.
+ */
 @ExtendWith(Evidence.class)
 class SharedVolumesTest {
     private final Lab lab = new Lab("shvol", "10.62.1");
@@ -89,8 +91,8 @@ class SharedVolumesTest {
     private void tasksWaitWhileTheMountIsDead() {
         host.exec("sh", "-c", "kill -9 $(cat /run/bindfs.pid)").expect();
         host.docker("service", "scale", "--detach", "bound=2", "named=2").expect();
-        awaitReason("bound", point + " does not answer");
-        awaitReason("named", point + " does not answer");
+        awaitReason("bound", point + " is not responding");
+        awaitReason("named", point + " is not responding");
         host.exec("umount", "--lazy", point.toString()).expect();
         mount();
         swarm.awaitRunning(host, "bound", 2);
@@ -104,7 +106,7 @@ class SharedVolumesTest {
                 .contains("lookup nas.invalid: no such host");
         String gluster = "dst=/data,volume-opt=type=glusterfs,volume-opt=device=localhost:/pool";
         assertThat(host.docker("run", "--mount", gluster, "bb:1", "true").expectFailure())
-                .contains("the kernel has no file system \"glusterfs\"");
+                .contains("the kernel does not support file system type \"glusterfs\"");
     }
 
     private void mount() {

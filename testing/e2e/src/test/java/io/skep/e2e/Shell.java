@@ -9,13 +9,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Runs commands of the machine and takes what they print. */
+/** Runs commands on this machine and captures their output. */
 final class Shell {
     static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
 
     private Shell() {}
 
-    /** What a command printed and how it ended. */
+    /** The output and exit status of a command. */
     record Result(List<String> command, int status, String out, String err) {
         /** Returns the trimmed output of a command that must succeed. */
         String expect() {

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * From a git push to a running service, by a CI server in the cluster and the cluster's registry: on managers, on a
- * worker that says it is an ARM64 board, and on a stock Docker Engine.
+ * Tests the path from a git push to a running service, using a CI server in the cluster and the cluster registry. The
+ * service runs on managers, on a worker that reports itself as ARM64, and on a Docker Engine.
  */
 @ExtendWith(Evidence.class)
 class ShippingTest {
@@ -59,10 +59,11 @@ class ShippingTest {
                                 .strip());
             }
             stock.docker("pull", "-q", base).expect();
-            assertThat(stock.docker("pull", base + "0").expectFailure()).contains("has no 10");
+            assertThat(stock.docker("pull", base + "0").expectFailure()).contains("manifest 10 not found");
         }
         // From here on there is nothing outside.
-        assertThat(second.docker("pull", base + "0").expectFailure()).contains("the cluster has no copy of");
+        assertThat(second.docker("pull", base + "0").expectFailure())
+                .contains("is not cached and the upstream request failed");
         ship(base, "honey");
         ship(base, "wax");
         assertThat(first.docker("service", "inspect", "-f", "{{.Spec.TaskTemplate.ContainerSpec.Image}}", "app_web")
@@ -167,7 +168,7 @@ class ShippingTest {
         first.docker("node", "update", "--label-add", "io.skep.registry=push", stock.name())
                 .expect();
         stock.docker("push", own).expect();
-        assertThat(stock.docker("push", base).expectFailure()).contains("holds copies from a registry outside");
+        assertThat(stock.docker("push", base).expectFailure()).contains("belongs to the pull-through cache");
 
         assertThat(arm.docker("pull", own).expectFailure()).contains("--label-add io.skep.registry=pull " + arm.name());
         first.docker("node", "update", "--label-add", "io.skep.registry=pull", arm.name())
@@ -179,6 +180,6 @@ class ShippingTest {
                 .filteredOn(line -> line.endsWith("2 of 2"))
                 .hasSize(3);
         assertThat(first.docker("service", "create", "-d", "-p", "5000:80", own).expectFailure())
-                .contains("in use by the cluster's registry");
+                .contains("in use by the cluster registry");
     }
 }

@@ -16,9 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Stacks of the kind that home clusters have, side by side on three nodes. They are in {@code resources/stacks},
- * written as people write them for Docker; the programs in them are small, but ask of the cluster what the real ones
- * ask.
+ * Runs typical home lab stacks together on three nodes. The stacks in {@code resources/stacks} are written as they
+ * would be for Docker. Their programs are small, but use the same cluster features as the real ones.
  */
 @ExtendWith(Evidence.class)
 class StacksTest {

@@ -12,8 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What people stored with earlier versions is there after an upgrade. The data is made by {@code src/test/data/make};
- * there is a file for each format that ever was on the main branch.
+ * Tests that data stored by earlier versions survives an upgrade. {@code src/test/data/make} creates the fixtures, one
+ * for each format that has been on the main branch.
  */
 @ExtendWith(Evidence.class)
 @EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the containers in the data are of x64")

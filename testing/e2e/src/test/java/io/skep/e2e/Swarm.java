@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A cluster of the hosts of a lab, formed and asked with the docker CLI only. */
+/** A cluster of lab hosts, formed and queried only through the Docker CLI. */
 final class Swarm {
     static final Duration SOON = Duration.ofMinutes(1);
 

@@ -21,12 +21,11 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
 /**
- * The torture test: three real managers, clients on all of them ({@link TortureClients}), a {@link Nemesis} that breaks
- * what can break, and a checker that wants to know whether all that clients saw could have come from one machine that
- * never fails ({@link Linearizability}).
+ * A Jepsen-style test: three real managers, clients on all of them ({@link TortureClients}), a {@link Nemesis} that
+ * injects faults, and a checker that verifies that the clients' history is linearizable ({@link Linearizability}).
  *
- * <p>{@code bin/torture} runs it by hand. Everything random is drawn from the seed; when it happens also depends on the
- * machine, so a seed repeats the faults but not the run.
+ * <p>{@code bin/torture} runs it manually. The seed determines all random choices, but timing depends on the machine,
+ * so a seed reproduces the faults and not the exact run.
  */
 final class Torture {
     private static final String DISK = "96m";

@@ -23,16 +23,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that use configs and services without tasks as registers, on all managers of a cluster at once, and write
- * down what they asked and heard.
+ * Clients that use configs and zero-replica services as registers, on all managers concurrently, and record every
+ * operation.
  *
- * <p>A register is a name: created, read, swapped for another value by an update under the version that was read, and
- * removed by id. The value is a label. Clients share a few registers, so that they get into each other's way. After
- * some hundred operations, or when nobody knows whether it was created, a register is given up: its history is then
- * complete and is checked, so that the search stays short and a violation is seen while the logs are fresh.
+ * <p>A register is a named object whose value is a label. It is created, read, swapped by an update with the version
+ * that was read, and removed by ID. The clients share a few registers to create contention. A register is retired after
+ * a few hundred operations, or when the outcome of its creation is unknown. Its history is then complete and is checked
+ * at once, which keeps the search short and reports a violation while the logs are fresh.
  *
- * <p>Outcomes are told with care: what was not sent, or was answered before it could reach a leader, did not happen and
- * is left out; a refusal that states the register's state counts as having seen it; all else is unknown.
+ * <p>Outcomes are classified conservatively. A request that was not sent, or was rejected before it could reach a
+ * leader, did not happen and is omitted. An error that reveals the register's state counts as an observation of it.
+ * Every other failure has an unknown outcome.
  */
 final class TortureClients implements AutoCloseable {
     private static final int REGISTERS = 8;
@@ -44,7 +45,7 @@ final class TortureClients implements AutoCloseable {
     private static final Pattern VERSION = Pattern.compile("\"Version\":\\{\"Index\":(\\d+)\\}");
     private static final Pattern VALUE = Pattern.compile("\"Spec\":\\{.*?\"value\":\"([^\"]*)\"");
 
-    /** What a client remembers of a register: enough to swap its value or to remove it. */
+    /** A client's last observation of a register: enough to swap its value or remove it. */
     private record Sight(String id, long version, String value) {}
 
     private static final class Register {

@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** A minute of torture with a new seed; {@code bin/torture} goes on for longer. */
+/** Runs {@link Torture} for one minute with a new seed. Use {@code bin/torture} for longer runs. */
 @Isolated("it asks for answers in time, whatever it breaks")
 class TortureTest {
     @Test

@@ -10,8 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Two clusters of one manager and one worker each, alike but for their manager: Skep, and a stock Docker Engine. Both
- * get the same commands, and must give the same answers but for what is drawn by lot or by the clock.
+ * Two clusters of one manager and one worker each, identical except that one manager is Skep and the other is Docker
+ * Engine. Both receive the same commands and must return the same results, apart from random IDs and timestamps.
  */
 final class Twins implements AutoCloseable {
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A Skep engine on a host with control groups of version 2 only. Where the machine itself has those of version 1, the
- * host has no controllers, as a board whose kernel has them off: then it is the warnings that are tested.
+ * Tests Skep on a host with only cgroup v2. If this machine uses cgroup v1, the test host has no controllers, like a
+ * single-board computer whose kernel disables them, and the warnings are tested instead.
  */
 @ExtendWith(Evidence.class)
 class UnifiedControlGroupsTest {

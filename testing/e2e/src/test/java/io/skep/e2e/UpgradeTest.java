@@ -168,7 +168,9 @@ class UpgradeTest {
                 .filteredOn(round.repeat(3)::equals)
                 .hasSize(3);
         assertThat(other.skep("access", "ls").expect()).contains("viewer-" + round);
-        assertThat(other.skep("why", "web").expect()).isEqualTo("web: all 3 tasks run");
+        // In the first round the other manager still runs the old release, with its wording.
+        assertThat(other.skep("why", "web").expect())
+                .isEqualTo(round.equals("a") ? "web: all 3 tasks run" : "web: 3/3 tasks running");
         for (int slot = 1; slot <= 3; slot++) {
             assertThat(one.docker("exec", "web." + slot, "echo", round).expect())
                     .isEqualTo(round);

@@ -1,6 +1,6 @@
 /**
- * Tests that run real daemons on hosts made of network namespaces, driven by the real docker CLI. What must equal
- * Docker Swarm runs against real Docker Engines too, so that the test itself is known to be right.
+ * End-to-end tests that run real daemons on hosts made of network namespaces, driven by the real Docker CLI. Behaviour
+ * that must match Docker Swarm is also tested against real Docker Engines, which validates the tests themselves.
  */
 @NullMarked
 package io.skep.e2e;

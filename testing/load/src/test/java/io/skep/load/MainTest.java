@@ -40,7 +40,7 @@ class MainTest {
         assertThat(run().err()).contains("'--manager=HOST:PORT'").contains("see: load --help");
         assertThat(runWith("--manager=127.0.0.1:x").err()).startsWith("load: invalid port \"x\" in \"127.0.0.1:x\"");
         assertThat(runWith("--token=secret").err())
-                .startsWith("load: not a join token")
+                .startsWith("load: invalid join token")
                 .doesNotContain("secret");
         assertThat(runWith("--api=http://x").err()).contains("unix:///PATH or tcp://HOST:PORT");
         assertThat(runWith("--steps=create,fly").err()).contains("invalid step \"fly\"");

@@ -286,7 +286,7 @@ final class LogDriversTest {
             begun(container("json-file", option)).close();
         }
         assertThatThrownBy(() -> begun(container("json-file", "max-size=x")).close())
-                .hasMessage("max-size \"x\" is no size: write a number with k, m or g");
+                .hasMessage("max-size invalid size \"x\": expected a number with an optional unit k, m or g");
         for (String option : List.of("gelf-address=x", "gelf-address=udp://a:0", "gelf-address=")) {
             assertThatThrownBy(() -> begun(container("gelf", option)).close())
                     .hasMessageStartingWith("gelf: the log opt gelf-address should be in form udp://HOST:PORT");

@@ -393,7 +393,7 @@ class ConfigurationTest {
                         .buildCacheBytes())
                 .isEqualTo(Long.MAX_VALUE);
         assertThatThrownBy(() -> load("{\"builder\": {\"gc\": {\"defaultKeepStorage\": \"much\"}}}"))
-                .hasMessageContaining("\"defaultKeepStorage\" of \"builder\": \"much\" is no size");
+                .hasMessageContaining("\"defaultKeepStorage\" of \"builder\": invalid size \"much\"");
     }
 
     @Test
@@ -694,10 +694,10 @@ class ConfigurationTest {
                 "{\"bridge\": \"br0\", \"bip\": \"10.0.0.1/24\"} | 1:26: bip: \"10.0.0.1/24\": conflicts with \"bridge\": an existing bridge keeps its own address; remove one",
                 "{\"log-opts\": {\"max-sice\": \"1m\"}} | 1:27: log-opts: \"max-sice=1m\": unknown log opt 'max-sice' for json-file log driver",
                 "{\"default-ulimits\": {\"nofile\": {\"Soft\": 2, \"Hard\": 1}}} | 1:32: default-ulimits: \"nofile=2:1\": the soft limit exceeds the hard limit",
-                "{\"default-shm-size\": \"big\"} | 1:22: default-shm-size: \"big\": \"big\" is no size: write a number with k, m or g",
+                "{\"default-shm-size\": \"big\"} | 1:22: default-shm-size: \"big\": invalid size \"big\": expected a number with an optional unit k, m or g",
                 "{\"default-ipc-mode\": \"host\"} | 1:22: default-ipc-mode: \"host\": expected private or shareable",
                 "{\"dns\": [\"here\"]} | 1:10: dns: \"here\": expected an IPv4 or IPv6 address, such as 192.168.1.1",
-                "{\"audit-syslog\": \"/dev/log\"} | 1:18: audit-syslog: \"/dev/log\": an address is wanted, such as unixgram:///dev/log, udp://HOST:PORT or tcp://HOST:PORT",
+                "{\"audit-syslog\": \"/dev/log\"} | 1:18: audit-syslog: \"/dev/log\": expected an address such as unixgram:///dev/log, udp://HOST:PORT or tcp://HOST:PORT",
                 "{\"lan-domain\": \"local\"} | 1:16: lan-domain: \"local\": the domain local is reserved for mDNS; use home or home.arpa",
                 "{\"lan-domain\": \"my home\"} | 1:16: lan-domain: \"my home\": expected a domain name, such as home or home.arpa",
                 "{\"mtu\": 7} | 1:9: mtu: \"7\": expected 68 to 65535, or 0 for the default",

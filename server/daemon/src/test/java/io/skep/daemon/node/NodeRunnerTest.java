@@ -223,7 +223,7 @@ class NodeRunnerTest {
         NodeRunner node = hosts.start(1);
         assertThat(node.awaitCluster(Duration.ofDays(1))).isNull();
         assertThat(node.status().state()).isEqualTo(LocalState.ERROR);
-        assertThat(node.status().error()).contains("log-000000000001 is damaged");
+        assertThat(node.status().error()).contains("log-000000000001 is corrupt");
     }
 
     @Test

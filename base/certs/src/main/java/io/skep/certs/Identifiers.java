@@ -17,7 +17,7 @@ public final class Identifiers {
         return of(bytes);
     }
 
-    static String of(byte[] bytes) {
+    public static String of(byte[] bytes) {
         byte[] topped = bytes.clone();
         // With the top bit set the text is always 27 characters; the first, which is biased by it, is dropped.
         topped[0] |= (byte) 0x80;

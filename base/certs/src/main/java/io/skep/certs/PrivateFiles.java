@@ -38,23 +38,23 @@ public final class PrivateFiles {
     private PrivateFiles() {}
 
     /** Makes the folder and those above it; if it is new, only its owner may enter. */
-    public static void createFolder(Path folder) throws IOException {
-        if (Files.isDirectory(folder)) {
+    public static void createDirectory(Path directory) throws IOException {
+        if (Files.isDirectory(directory)) {
             return;
         }
-        Path parent = folder.toAbsolutePath().getParent();
+        Path parent = directory.toAbsolutePath().getParent();
         if (parent != null) {
             Files.createDirectories(parent);
         }
         try {
-            if (isPosix(folder)) {
-                Files.createDirectory(folder, permissions("rwx------"));
+            if (isPosix(directory)) {
+                Files.createDirectory(directory, permissions("rwx------"));
             } else {
-                Files.createDirectory(folder);
-                restrictToOwner(folder);
+                Files.createDirectory(directory);
+                restrictToOwner(directory);
             }
         } catch (FileAlreadyExistsException e) {
-            if (!Files.isDirectory(folder)) {
+            if (!Files.isDirectory(directory)) {
                 throw e;
             }
         }
@@ -62,8 +62,8 @@ public final class PrivateFiles {
 
     /** Replaces the file's content in one step that has reached the disk on return. */
     public static void write(Path file, byte[] content, Readers readers) throws IOException {
-        Path folder = parent(file);
-        Path temporary = folder.resolve("." + file.getFileName() + ".new");
+        Path directory = parent(file);
+        Path temporary = directory.resolve("." + file.getFileName() + ".new");
         Files.deleteIfExists(temporary);
         try {
             try (FileChannel channel = create(temporary, readers)) {
@@ -80,11 +80,11 @@ public final class PrivateFiles {
     }
 
     /** Renames a file over another in one step that has reached the disk on return. */
-    static void move(Path from, Path to) throws IOException {
+    public static void move(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        Path folder = parent(to);
-        if (isPosix(folder)) {
-            try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+        Path directory = parent(to);
+        if (isPosix(directory)) {
+            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
                 channel.force(true);
             }
         }

@@ -8,11 +8,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /** Runs the real openssl, as an independent check of Skep's output and a source of test input. */
-final class Openssl {
+public final class Openssl {
     private Openssl() {}
 
     /** Runs openssl in a folder and gives what it printed; fails when openssl does. */
-    static String run(Path folder, String... arguments) throws IOException, InterruptedException {
+    public static String run(Path folder, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("openssl"));
         command.addAll(Arrays.asList(arguments));
         Process process = new ProcessBuilder(command)

@@ -17,10 +17,10 @@ public final class Digests {
     }
 
     public static String of(byte[] content) {
-        return name(sha256().digest(content));
+        return format(sha256().digest(content));
     }
 
-    public static String name(byte[] sha256) {
+    public static String format(byte[] sha256) {
         return "sha256:" + HexFormat.of().formatHex(sha256);
     }
 }

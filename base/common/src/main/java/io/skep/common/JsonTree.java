@@ -22,7 +22,7 @@ public final class JsonTree {
     public static final int DEPTH_MAX = 64;
 
     private static final int NUMBER_LENGTH_MAX = 1000;
-    private static final byte[] NO_CHARACTER = "\uFFFD".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] REPLACEMENT_CHARACTER = "\uFFFD".getBytes(StandardCharsets.UTF_8);
 
     private final byte[] text;
     private int index;
@@ -48,7 +48,7 @@ public final class JsonTree {
 
     private @Nullable Object value(int depth) throws IOException {
         if (depth > DEPTH_MAX) {
-            throw mistake("nesting exceeds " + DEPTH_MAX + " levels");
+            throw syntaxError("nesting exceeds " + DEPTH_MAX + " levels");
         }
         skipSpace();
         return switch (peek()) {
@@ -72,18 +72,18 @@ public final class JsonTree {
         do {
             skipSpace();
             if (peek() != '"') {
-                throw mistake("expected a field name");
+                throw syntaxError("expected a field name");
             }
             String name = string();
             skipSpace();
             if (!accept(':')) {
-                throw mistake("expected ':'");
+                throw syntaxError("expected ':'");
             }
             object.put(name, value(depth + 1));
             skipSpace();
         } while (accept(','));
         if (!accept('}')) {
-            throw mistake("expected ',' or '}'");
+            throw syntaxError("expected ',' or '}'");
         }
         return object;
     }
@@ -100,7 +100,7 @@ public final class JsonTree {
             skipSpace();
         } while (accept(','));
         if (!accept(']')) {
-            throw mistake("expected ',' or ']'");
+            throw syntaxError("expected ',' or ']'");
         }
         return array;
     }
@@ -108,7 +108,7 @@ public final class JsonTree {
     private @Nullable Object literal(String word, @Nullable Object value) throws IOException {
         for (int i = 0; i < word.length(); i++) {
             if (!accept(word.charAt(i))) {
-                throw mistake("expected a value");
+                throw syntaxError("expected a value");
             }
         }
         return value;
@@ -129,7 +129,7 @@ public final class JsonTree {
             bytes.write(text, start, index - start);
         }
         if (!accept('"')) {
-            throw mistake("unterminated string");
+            throw syntaxError("unterminated string");
         }
         return bytes.toString(StandardCharsets.UTF_8);
     }
@@ -154,7 +154,7 @@ public final class JsonTree {
             case 'u' -> character();
             default -> {
                 index--;
-                throw mistake("invalid escape sequence");
+                throw syntaxError("invalid escape sequence");
             }
         };
     }
@@ -173,7 +173,7 @@ public final class JsonTree {
             }
         }
         index = before;
-        return NO_CHARACTER;
+        return REPLACEMENT_CHARACTER;
     }
 
     private char digits() throws IOException {
@@ -181,7 +181,7 @@ public final class JsonTree {
         for (int i = 0; i < 4; i++) {
             int digit = Character.digit(peek(), 16);
             if (digit < 0) {
-                throw mistake("expected four hexadecimal digits");
+                throw syntaxError("expected four hexadecimal digits");
             }
             value = value * 16 + digit;
             index++;
@@ -201,15 +201,15 @@ public final class JsonTree {
             valid = skipDigits();
         }
         if (!valid) {
-            throw mistake(index == start ? "expected a value" : "expected a digit");
+            throw syntaxError(index == start ? "expected a value" : "expected a digit");
         }
         if (index - start > NUMBER_LENGTH_MAX) {
-            throw mistake("number is longer than " + NUMBER_LENGTH_MAX + " characters");
+            throw syntaxError("number is longer than " + NUMBER_LENGTH_MAX + " characters");
         }
         try {
             return new BigDecimal(new String(text, start, index - start, StandardCharsets.US_ASCII));
         } catch (NumberFormatException e) {
-            throw mistake("exponent out of range");
+            throw syntaxError("exponent out of range");
         }
     }
 
@@ -241,7 +241,7 @@ public final class JsonTree {
         return index < text.length ? text[index] & 0xff : -1;
     }
 
-    private IOException mistake(String what) {
+    private IOException syntaxError(String what) {
         return new IOException("invalid JSON at byte " + index + ": " + what);
     }
 }

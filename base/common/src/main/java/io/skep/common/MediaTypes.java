@@ -13,10 +13,10 @@ public final class MediaTypes {
     public static final String DOCKER_CONFIG = "application/vnd.docker.container.image.v1+json";
 
     /** What registries are asked for, the most wanted first. */
-    public static final List<String> DOCUMENTS = List.of(DOCKER_MANIFEST, DOCKER_INDEX, OCI_MANIFEST, OCI_INDEX);
+    public static final List<String> MANIFEST_TYPES = List.of(DOCKER_MANIFEST, DOCKER_INDEX, OCI_MANIFEST, OCI_INDEX);
 
     /** What old programs called the configuration of an image. Other kinds, as of charts, are no images. */
-    private static final List<String> OLD_CONFIGS =
+    private static final List<String> LEGACY_CONFIGS =
             List.of("application/octet-stream", "application/json", "text/html", "");
 
     private static final List<String> LAYERS = List.of(
@@ -36,7 +36,7 @@ public final class MediaTypes {
     }
 
     public static boolean isConfig(String mediaType) {
-        return mediaType.equals(OCI_CONFIG) || mediaType.equals(DOCKER_CONFIG) || OLD_CONFIGS.contains(mediaType);
+        return mediaType.equals(OCI_CONFIG) || mediaType.equals(DOCKER_CONFIG) || LEGACY_CONFIGS.contains(mediaType);
     }
 
     public static boolean isLayer(String mediaType) {

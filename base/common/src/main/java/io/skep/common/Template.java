@@ -1,15 +1,15 @@
 package io.skep.common;
 
 import io.skep.common.TemplateTree.Action;
-import io.skep.common.TemplateTree.Choice;
 import io.skep.common.TemplateTree.Command;
+import io.skep.common.TemplateTree.Conditional;
+import io.skep.common.TemplateTree.Invocation;
 import io.skep.common.TemplateTree.Jump;
-import io.skep.common.TemplateTree.Loop;
 import io.skep.common.TemplateTree.Node;
 import io.skep.common.TemplateTree.Operand;
 import io.skep.common.TemplateTree.Pipeline;
+import io.skep.common.TemplateTree.Range;
 import io.skep.common.TemplateTree.Text;
-import io.skep.common.TemplateTree.Use;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -38,10 +38,10 @@ public final class Template {
     private static final int LENGTH_MAX = 16 << 20;
 
     /** A template function. Takes the arguments and returns a string, number, boolean or map. */
-    public interface Call extends Function<List<Object>, Object> {}
+    public interface TemplateFunction extends Function<List<Object>, Object> {}
 
     /** The way a block finished: normally, by break or by continue. */
-    private enum End {
+    private enum Flow {
         WHOLE,
         BREAK,
         CONTINUE
@@ -55,7 +55,7 @@ public final class Template {
         }
 
         @Nullable
-        Scope of(String variable) {
+        Scope declaring(String variable) {
             Scope scope = this;
             while (scope != null && !scope.variables.containsKey(variable)) {
                 scope = scope.outer;
@@ -66,12 +66,12 @@ public final class Template {
 
     private final TemplateTree tree;
     private final Map<String, Object> data;
-    private final Map<String, Call> more;
+    private final Map<String, TemplateFunction> more;
     private final StringBuilder into = new StringBuilder();
     private int steps;
     private int depth;
 
-    private Template(TemplateTree tree, Map<String, Object> data, Map<String, Call> more) {
+    private Template(TemplateTree tree, Map<String, Object> data, Map<String, TemplateFunction> more) {
         this.tree = tree;
         this.data = data;
         this.more = more;
@@ -84,26 +84,26 @@ public final class Template {
      * @param more functions besides the common ones
      * @throws EngineException INVALID when the text is no such template, with what is wrong with it
      */
-    public static String expand(String source, Map<String, Object> data, Map<String, Call> more) {
+    public static String expand(String source, Map<String, Object> data, Map<String, TemplateFunction> more) {
         if (!source.contains("{{")) {
             return source;
         }
-        Template template = new Template(TemplateReader.read(source), data, more);
+        Template template = new Template(TemplateParser.parse(source), data, more);
         template.run(template.tree.nodes(), data, new Scope(new HashMap<>(Map.of("$", data)), null));
         return template.into.toString();
     }
 
-    private End run(List<Node> nodes, Object dot, Scope scope) {
+    private Flow run(List<Node> nodes, Object dot, Scope scope) {
         if (++depth > DEPTH_MAX) {
-            throw bad("exceeded maximum template depth (" + DEPTH_MAX + ")");
+            throw invalid("exceeded maximum template depth (" + DEPTH_MAX + ")");
         }
-        End end = End.WHOLE;
+        Flow end = Flow.WHOLE;
         for (Node node : nodes) {
             if (++steps > STEPS_MAX || into.length() > LENGTH_MAX) {
-                throw bad("exceeded the execution step or output size limit");
+                throw invalid("exceeded the execution step or output size limit");
             }
             end = run(node, dot, scope);
-            if (end != End.WHOLE) {
+            if (end != Flow.WHOLE) {
                 break;
             }
         }
@@ -111,44 +111,44 @@ public final class Template {
         return end;
     }
 
-    private End run(Node node, Object dot, Scope scope) {
+    private Flow run(Node node, Object dot, Scope scope) {
         switch (node) {
             case Text text -> into.append(text.text());
             case Action action -> {
                 Object value = evaluate(action.value(), dot, scope);
                 if (value.equals(data)) {
-                    throw bad("unexpected <.>: name a field, such as .Node.Hostname");
+                    throw invalid("unexpected <.>: name a field, such as .Node.Hostname");
                 }
                 if (action.value().variables().isEmpty()) {
-                    into.append(TemplateFunctions.shown(value));
+                    into.append(TemplateFunctions.toText(value));
                 }
             }
-            case Choice choice -> {
+            case Conditional choice -> {
                 Scope inner = scope.inner();
                 Object value = evaluate(choice.value(), dot, inner);
                 boolean taken = TemplateFunctions.isTrue(value);
                 return run(taken ? choice.body() : choice.otherwise(), taken && choice.setsDot() ? value : dot, inner);
             }
-            case Loop loop -> {
+            case Range loop -> {
                 return run(loop, dot, scope);
             }
             case Jump jump -> {
-                return jump.ends() ? End.BREAK : End.CONTINUE;
+                return jump.isBreak() ? Flow.BREAK : Flow.CONTINUE;
             }
-            case Use use -> {
+            case Invocation use -> {
                 List<Node> body = tree.definitions().get(use.name());
                 if (body == null) {
-                    throw bad("template \"" + use.name() + "\" not defined");
+                    throw invalid("template \"" + use.name() + "\" not defined");
                 }
                 Pipeline given = use.value();
                 Object value = given == null ? "" : evaluate(given, dot, scope);
                 run(body, value, new Scope(new HashMap<>(Map.of("$", value)), null));
             }
         }
-        return End.WHOLE;
+        return Flow.WHOLE;
     }
 
-    private End run(Loop loop, Object dot, Scope scope) {
+    private Flow run(Range loop, Object dot, Scope scope) {
         // The variables of a range take each item in turn, not the whole.
         Pipeline plain = new Pipeline(List.of(), false, loop.value().commands());
         Map<Object, Object> items = items(evaluate(plain, dot, scope));
@@ -164,11 +164,11 @@ public final class Template {
             if (!variables.isEmpty()) {
                 inner.variables().put(variables.getLast(), item.getValue());
             }
-            if (run(loop.body(), item.getValue(), inner) == End.BREAK) {
+            if (run(loop.body(), item.getValue(), inner) == Flow.BREAK) {
                 break;
             }
         }
-        return End.WHOLE;
+        return Flow.WHOLE;
     }
 
     /** Returns what a range goes through: the values of a map in the order of their keys, or so many numbers. */
@@ -182,7 +182,7 @@ public final class Template {
                     items.put(i, i);
                 }
             }
-            default -> throw bad("range can't iterate over " + TemplateFunctions.shown(value));
+            default -> throw invalid("range can't iterate over " + TemplateFunctions.toText(value));
         }
         return items;
     }
@@ -193,12 +193,12 @@ public final class Template {
             value = evaluate(command, value, dot, scope);
         }
         if (value == null) {
-            throw bad("missing value for command");
+            throw invalid("missing value for command");
         }
         for (String variable : pipeline.variables()) {
-            Scope holder = pipeline.declares() ? scope : scope.of(variable);
+            Scope holder = pipeline.declares() ? scope : scope.declaring(variable);
             if (holder == null) {
-                throw bad("undefined variable \"" + variable + "\"");
+                throw invalid("undefined variable \"" + variable + "\"");
             }
             holder.variables().put(variable, value);
         }
@@ -210,7 +210,7 @@ public final class Template {
         Operand first = command.operands().getFirst();
         if (!(first instanceof Operand.Function function)) {
             if (piped != null) {
-                throw bad("can't give argument to non-function");
+                throw invalid("can't give argument to non-function");
             }
             return evaluate(first, dot, scope);
         }
@@ -227,15 +227,15 @@ public final class Template {
         if (piped != null) {
             arguments.add(piped);
         }
-        Call call = more.getOrDefault(name, TemplateFunctions.COMMON.get(name));
-        if (call == null && TemplateFunctions.MISSING.contains(name)) {
+        TemplateFunction call = more.getOrDefault(name, TemplateFunctions.BUILT_IN.get(name));
+        if (call == null && TemplateFunctions.UNSUPPORTED.contains(name)) {
             throw unsupported("function \"" + name + "\"");
         }
         if (call == null && !decides) {
-            throw bad("function \"" + name + "\" not defined");
+            throw invalid("function \"" + name + "\" not defined");
         }
         if (arguments.isEmpty()) {
-            throw bad("wrong number of args for " + name + ": want at least 1 got 0");
+            throw invalid("wrong number of args for " + name + ": want at least 1 got 0");
         }
         return call == null ? arguments.getLast() : call.apply(arguments);
     }
@@ -253,10 +253,10 @@ public final class Template {
         if (variable.isEmpty()) {
             return dot;
         }
-        Scope holder = scope.of(variable);
+        Scope holder = scope.declaring(variable);
         Object value = holder == null ? null : holder.variables().get(variable);
         if (value == null) {
-            throw bad("undefined variable \"" + variable + "\"");
+            throw invalid("undefined variable \"" + variable + "\"");
         }
         return value;
     }
@@ -266,7 +266,7 @@ public final class Template {
         for (String name : names) {
             Object inner = value instanceof Map<?, ?> map ? map.get(name) : null;
             if (inner == null) {
-                throw bad("can't evaluate field " + name + " in ." + String.join(".", names));
+                throw invalid("can't evaluate field " + name + " in ." + String.join(".", names));
             }
             value = inner;
         }
@@ -278,7 +278,7 @@ public final class Template {
         return new EngineException(EngineException.Kind.NOT_IMPLEMENTED, "template: " + what + " is not supported");
     }
 
-    static EngineException bad(String reason) {
+    static EngineException invalid(String reason) {
         return EngineException.invalid("template: " + reason);
     }
 }

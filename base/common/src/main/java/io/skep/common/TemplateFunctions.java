@@ -1,6 +1,6 @@
 package io.skep.common;
 
-import io.skep.common.Template.Call;
+import io.skep.common.Template.TemplateFunction;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,15 +11,15 @@ import java.util.regex.Pattern;
 /** The built-in functions of {@link Template}, and the conversion of values to text. */
 final class TemplateFunctions {
     private static final Pattern DIRECTIVE = Pattern.compile("%([-0-9.]*)([a-zA-Z%])");
-    static final Map<String, Call> COMMON = common();
+    static final Map<String, TemplateFunction> BUILT_IN = common();
 
     /** What Go has besides. */
-    static final Set<String> MISSING = Set.of("call", "js", "urlquery");
+    static final Set<String> UNSUPPORTED = Set.of("call", "js", "urlquery");
 
     private TemplateFunctions() {}
 
-    private static Map<String, Call> common() {
-        Map<String, Call> calls = new HashMap<>();
+    private static Map<String, TemplateFunction> common() {
+        Map<String, TemplateFunction> calls = new HashMap<>();
         calls.put("index", TemplateFunctions::index);
         calls.put("join", TemplateFunctions::join);
         calls.put("eq", arguments -> equal(arguments));
@@ -28,9 +28,9 @@ final class TemplateFunctions {
         calls.put("le", arguments -> less(arguments, true));
         calls.put("gt", arguments -> !less(arguments, true));
         calls.put("ge", arguments -> !less(arguments, false));
-        calls.put("not", arguments -> !isTrue(only(arguments, "not")));
-        calls.put("len", arguments -> length(only(arguments, "len")));
-        calls.put("html", arguments -> html(shown(print(arguments))));
+        calls.put("not", arguments -> !isTrue(singleArgument(arguments, "not")));
+        calls.put("len", arguments -> length(singleArgument(arguments, "len")));
+        calls.put("html", arguments -> html(toText(print(arguments))));
         calls.put("print", TemplateFunctions::print);
         calls.put("println", TemplateFunctions::printLine);
         calls.put("printf", TemplateFunctions::format);
@@ -39,12 +39,13 @@ final class TemplateFunctions {
     }
 
     private static Object printLine(List<Object> arguments) {
-        return String.join(" ", arguments.stream().map(TemplateFunctions::shown).toList()) + "\n";
+        return String.join(
+                        " ", arguments.stream().map(TemplateFunctions::toText).toList()) + "\n";
     }
 
-    private static Object only(List<Object> arguments, String function) {
+    private static Object singleArgument(List<Object> arguments, String function) {
         if (arguments.size() != 1) {
-            throw Template.bad("wrong number of args for " + function + ": want 1 got " + arguments.size());
+            throw Template.invalid("wrong number of args for " + function + ": want 1 got " + arguments.size());
         }
         return arguments.getFirst();
     }
@@ -53,7 +54,7 @@ final class TemplateFunctions {
         Object value = arguments.getFirst();
         for (Object key : arguments.subList(1, arguments.size())) {
             if (!(value instanceof Map<?, ?> map)) {
-                throw Template.bad("can't index " + shown(value));
+                throw Template.invalid("can't index " + toText(value));
             }
             Object inner = map.get(key);
             value = inner == null ? "" : inner;
@@ -63,16 +64,16 @@ final class TemplateFunctions {
 
     private static Object join(List<Object> arguments) {
         return String.join(
-                shown(arguments.getFirst()),
+                toText(arguments.getFirst()),
                 arguments.subList(1, arguments.size()).stream()
-                        .map(TemplateFunctions::shown)
+                        .map(TemplateFunctions::toText)
                         .toList());
     }
 
     /** Returns whether two values, both text or both numbers, are in that order. */
     private static boolean less(List<Object> arguments, boolean orEqual) {
         if (arguments.size() != 2) {
-            throw Template.bad("missing argument for comparison");
+            throw Template.invalid("missing argument for comparison");
         }
         Object one = arguments.getFirst();
         Object other = arguments.getLast();
@@ -82,7 +83,7 @@ final class TemplateFunctions {
         } else if (one instanceof String first && other instanceof String second) {
             order = first.compareTo(second);
         } else {
-            throw Template.bad("incompatible types for comparison");
+            throw Template.invalid("incompatible types for comparison");
         }
         return orEqual ? order <= 0 : order < 0;
     }
@@ -97,7 +98,7 @@ final class TemplateFunctions {
 
     private static boolean equal(List<Object> arguments) {
         if (arguments.size() < 2) {
-            throw Template.bad("missing argument for comparison");
+            throw Template.invalid("missing argument for comparison");
         }
         return arguments.subList(1, arguments.size()).contains(arguments.getFirst());
     }
@@ -107,18 +108,18 @@ final class TemplateFunctions {
             case String text -> (long) text.length();
             case Map<?, ?> map -> (long) map.size();
             case List<?> list -> (long) list.size();
-            default -> throw Template.bad("len of " + value);
+            default -> throw Template.invalid("len of " + value);
         };
     }
 
     private static Object slice(List<Object> arguments) {
-        String text = shown(arguments.getFirst());
+        String text = toText(arguments.getFirst());
         try {
             int from = arguments.size() > 1 ? Math.toIntExact((Long) arguments.get(1)) : 0;
             int to = arguments.size() > 2 ? Math.toIntExact((Long) arguments.get(2)) : text.length();
             return text.substring(from, to);
         } catch (ClassCastException | ArithmeticException | IndexOutOfBoundsException e) {
-            throw Template.bad("slice: index out of range");
+            throw Template.invalid("slice: index out of range");
         }
     }
 
@@ -130,14 +131,14 @@ final class TemplateFunctions {
             if (!text.isEmpty() && !(before instanceof String) && !(each instanceof String)) {
                 text.append(' ');
             }
-            text.append(shown(each));
+            text.append(toText(each));
             before = each;
         }
         return text.toString();
     }
 
     private static Object format(List<Object> arguments) {
-        Matcher directive = DIRECTIVE.matcher(shown(arguments.getFirst()));
+        Matcher directive = DIRECTIVE.matcher(toText(arguments.getFirst()));
         StringBuilder text = new StringBuilder();
         int[] used = {1};
         while (directive.find()) {
@@ -147,16 +148,16 @@ final class TemplateFunctions {
                 continue;
             }
             if (used[0] == arguments.size()) {
-                throw Template.bad("printf: too few values for " + shown(arguments.getFirst()));
+                throw Template.invalid("printf: too few values for " + toText(arguments.getFirst()));
             }
             Object value = arguments.get(used[0]++);
             String formatted = switch (kind) {
-                case "s", "v", "t" -> String.format("%" + directive.group(1) + "s", shown(value));
-                case "q" -> "\"" + shown(value).replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
+                case "s", "v", "t" -> String.format("%" + directive.group(1) + "s", toText(value));
+                case "q" -> "\"" + toText(value).replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
                 case "d" -> {
                     if (!(value instanceof Long)) {
-                        throw Template.bad(
-                                "printf: invalid value \"" + shown(value) + "\" for %d: expected an integer");
+                        throw Template.invalid(
+                                "printf: invalid value \"" + toText(value) + "\" for %d: expected an integer");
                     }
                     yield String.format("%" + directive.group(1) + "d", value);
                 }
@@ -179,13 +180,13 @@ final class TemplateFunctions {
         };
     }
 
-    static String shown(Object value) {
+    static String toText(Object value) {
         if (!(value instanceof Map<?, ?> map)) {
             return String.valueOf(value);
         }
         StringBuilder text = new StringBuilder("map[");
         map.entrySet().stream()
-                .map(each -> each.getKey() + ":" + shown(each.getValue()))
+                .map(each -> each.getKey() + ":" + toText(each.getValue()))
                 .sorted()
                 .forEach(each -> text.append(text.length() > 4 ? " " : "").append(each));
         return text.append(']').toString();

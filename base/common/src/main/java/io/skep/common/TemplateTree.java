@@ -18,14 +18,14 @@ record TemplateTree(List<Node> nodes, Map<String, List<Node>> definitions) {
     record Action(Pipeline value) implements Node {}
 
     /** An {@code if}, or a {@code with}, which sets the dot to the value in its body. */
-    record Choice(Pipeline value, boolean setsDot, List<Node> body, List<Node> otherwise) implements Node {}
+    record Conditional(Pipeline value, boolean setsDot, List<Node> body, List<Node> otherwise) implements Node {}
 
-    record Loop(Pipeline value, List<Node> body, List<Node> otherwise) implements Node {}
+    record Range(Pipeline value, List<Node> body, List<Node> otherwise) implements Node {}
 
     /** A {@code break} or {@code continue}. */
-    record Jump(boolean ends) implements Node {}
+    record Jump(boolean isBreak) implements Node {}
 
-    record Use(String name, @Nullable Pipeline value) implements Node {}
+    record Invocation(String name, @Nullable Pipeline value) implements Node {}
 
     /**
      * A sequence of commands with an optional assignment.

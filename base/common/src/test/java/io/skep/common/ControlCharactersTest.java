@@ -22,7 +22,7 @@ class ControlCharactersTest {
     private static final Set<String> MARKS = Set.of("LEFT-TO-RIGHT MARK", "RIGHT-TO-LEFT MARK", "ARABIC LETTER MARK");
 
     @Test
-    void exactlyUnicodesControlsSeparatorsAndBidirectionalControlsAreEscaped() {
+    void escapesExactlyControlsSeparatorsAndBidiControls() {
         for (int c = 0; c <= Character.MAX_CODE_POINT; c++) {
             int type = Character.getType(c);
             boolean control = type == Character.CONTROL

@@ -29,7 +29,7 @@ class JsonTreeTest {
     }
 
     @Example
-    void valuesAreRead() throws IOException {
+    void parsesValues() throws IOException {
         assertThat(read(" {\"a\":[1e2,-0.5,true,false,null,{},[]],\"b\":\"\",\"b\":\"last\"}\r\n\t"))
                 .isEqualTo(Map.of(
                         "a",
@@ -40,14 +40,14 @@ class JsonTreeTest {
     }
 
     @Example
-    void aStringMayBeAsLongAsTheText() throws IOException {
+    void parsesLongStrings() throws IOException {
         String plain = "a".repeat(3_000_000);
         assertThat(read("\"" + plain + "\"")).isEqualTo(plain);
         assertThat(read("\"\\n" + plain + "\\n\"")).isEqualTo("\n" + plain + "\n");
     }
 
     @Example
-    void whatIsNoCharacterIsReplaced() throws IOException {
+    void replacesInvalidUnicode() throws IOException {
         assertThat(read("\"\\ud83d\\udc1d\\b\\/\"")).isEqualTo("\ud83d\udc1d\b/");
         assertThat(read("\"\\ud83d\"")).isEqualTo("\ufffd");
         assertThat(read("\"\\ud83d\\n\\udc1d\"")).isEqualTo("\ufffd\n\ufffd");
@@ -56,7 +56,7 @@ class JsonTreeTest {
     }
 
     @Example
-    void mistakesAreNamed() {
+    void reportsSyntaxErrors() {
         Map.ofEntries(
                         Map.entry("", "invalid JSON at byte 0: expected a value"),
                         Map.entry("nonsense", "invalid JSON at byte 1: expected a value"),
@@ -81,12 +81,12 @@ class JsonTreeTest {
     }
 
     @Property(tries = 2000, seed = "1")
-    void aDamagedTextIsReadOrRefused(@ForAll("damaged") String text) {
+    void parsesOrRejectsCorruptedJson(@ForAll("damaged") String text) {
         readsOrRefuses(text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Property(tries = 1000, seed = "1")
-    void anyBytesAreReadOrRefused(@ForAll byte[] bytes) {
+    void parsesOrRejectsArbitraryBytes(@ForAll byte[] bytes) {
         readsOrRefuses(bytes);
     }
 

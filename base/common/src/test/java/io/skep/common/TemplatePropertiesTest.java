@@ -93,7 +93,7 @@ final class TemplatePropertiesTest {
     }
 
     @Property(seed = "1")
-    void anyTextIsExpandedOrRefused(@ForAll("templates") String text) {
+    void expandsOrRejectsAnyText(@ForAll("templates") String text) {
         try {
             assertThat(Template.expand(text, DATA, Map.of())).isNotNull();
         } catch (EngineException e) {
@@ -102,7 +102,7 @@ final class TemplatePropertiesTest {
     }
 
     @Example
-    void aCharacterIsOne() {
+    void characterConstantHasOneCharacter() {
         assertThat(Template.expand("{{'a'}}", DATA, Map.of())).isEqualTo("97");
         for (String text : new String[] {"{{''}}", "{{'ab'}}"}) {
             assertThatThrownBy(() -> Template.expand(text, DATA, Map.of()))
@@ -112,7 +112,7 @@ final class TemplatePropertiesTest {
     }
 
     @Example
-    void muchBlankIsTrimmedQuickly() {
+    void trimsLongWhitespaceQuickly() {
         String blank = " ".repeat(500_000);
         assertThat(Template.expand(blank + "x" + blank + "{{- \"y\" -}}" + blank, DATA, Map.of()))
                 .isEqualTo(blank + "xy");

@@ -61,7 +61,7 @@ final class TemplateTest {
                 "{{if le 1 2}}{{println 1 \"a\"}}{{end}}|'1 a\n'",
                 "{{html \"<a>\"}}|&lt;a&gt;",
             })
-    void fillsIn(String text, String expected) {
+    void expandsTemplates(String text, String expected) {
         assertThat(expand(text)).isEqualTo(expected.replace("\\n", "\n"));
     }
 
@@ -90,14 +90,14 @@ final class TemplateTest {
                 "{{.}}|name a field",
                 "{{slice .Task.ID 7 99}}|out of range",
             })
-    void refusesByName(String text, String reason) {
+    void rejectsInvalidTemplates(String text, String reason) {
         assertThatThrownBy(() -> expand(text))
                 .isInstanceOf(EngineException.class)
                 .hasMessageContaining(reason);
     }
 
     @Test
-    void endsWhenATemplateDoesNot() {
+    void abortsEndlessTemplate() {
         assertThatThrownBy(() -> expand("{{define \"a\"}}{{template \"a\"}}{{end}}{{template \"a\"}}"))
                 .hasMessageContaining("maximum template depth");
         String many = "{{range 100000}}";
@@ -106,7 +106,7 @@ final class TemplateTest {
     }
 
     @Test
-    void endsAtTooDeepNesting() {
+    void rejectsExcessiveNesting() {
         String deep = "{{if true}}".repeat(5000) + "x" + "{{end}}".repeat(5000);
         assertThatThrownBy(() -> expand(deep)).hasMessageContaining("nested blocks");
         assertThatThrownBy(() -> expand("{{" + "(".repeat(5000) + "1" + ")".repeat(5000) + "}}"))

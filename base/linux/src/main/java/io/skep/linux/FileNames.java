@@ -25,7 +25,7 @@ public final class FileNames {
     private FileNames() {}
 
     /** Returns a name as a text. */
-    public static String text(byte[] name) {
+    public static String decode(byte[] name) {
         if (isAscii(name)) {
             return new String(name, StandardCharsets.US_ASCII);
         }
@@ -66,7 +66,7 @@ public final class FileNames {
     }
 
     /** Returns the bytes of a name. */
-    public static byte[] bytes(String text) {
+    public static byte[] encode(String text) {
         if (isAscii(text)) {
             return text.getBytes(StandardCharsets.ISO_8859_1);
         }
@@ -94,7 +94,7 @@ public final class FileNames {
     }
 
     /** Returns a path as a text. */
-    public static String text(Path path) {
+    public static String decode(Path path) {
         String text = path.toString();
         if (isAscii(text) && text.indexOf('?') < 0) {
             return text;
@@ -111,7 +111,7 @@ public final class FileNames {
                 bytes[length++] = (byte) uri.charAt(at);
             }
         }
-        return text(Arrays.copyOf(bytes, length));
+        return decode(Arrays.copyOf(bytes, length));
     }
 
     /** Returns the path that a text stands for. */
@@ -120,7 +120,7 @@ public final class FileNames {
             return Path.of(text);
         }
         StringBuilder uri = new StringBuilder("file:///");
-        for (byte each : bytes(text)) {
+        for (byte each : encode(text)) {
             char letter = (char) (each & 0xff);
             if (letter < 0x80 && (Character.isLetterOrDigit(letter) || PLAIN.indexOf(letter) >= 0)) {
                 if (letter != '/' || uri.length() > ROOT_URI_LENGTH) {

@@ -53,17 +53,17 @@ public record FileStatus(
     /**
      * Returns the status of a directory entry without following a symlink, or null if it does not exist.
      *
-     * @param folder descriptor of the directory
+     * @param directory descriptor of the directory
      * @param name without a slash; empty for the directory itself
      */
-    public static @Nullable FileStatus find(int folder, String name) throws LinuxException {
-        return find(folder, name, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH);
+    public static @Nullable FileStatus find(int directory, String name) throws LinuxException {
+        return find(directory, name, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH);
     }
 
-    private static @Nullable FileStatus find(int folder, String path, int flags) throws LinuxException {
+    private static @Nullable FileStatus find(int directory, String path, int flags) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment status = call.memory(BYTES);
-            if (call.call(STATX, folder, call.pointer(path), flags, BASIC_STATS, status.address()) < 0) {
+            MemorySegment status = call.allocate(BYTES);
+            if (call.call(STATX, directory, call.pointer(path), flags, BASIC_STATS, status.address()) < 0) {
                 if (call.error() == LinuxException.ENOENT) {
                     return null;
                 }

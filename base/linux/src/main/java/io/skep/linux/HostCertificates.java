@@ -42,10 +42,10 @@ public final class HostCertificates {
     private static final Pattern PEM = Pattern.compile("-----BEGIN CERTIFICATE-----([^-]++)-----END CERTIFICATE-----");
 
     private final List<Path> bundles;
-    private @Nullable Loaded loaded;
+    private @Nullable TrustStore loaded;
 
     /** @param version changes with the bundle */
-    private record Loaded(String version, List<X509Certificate> roots, SSLSocketFactory sockets) {}
+    private record TrustStore(String version, List<X509Certificate> roots, SSLSocketFactory sockets) {}
 
     /** @param environment {@code SSL_CERT_FILE} in it names another bundle, as for dockerd and curl */
     public HostCertificates(Map<String, String> environment) {
@@ -69,7 +69,7 @@ public final class HostCertificates {
         }
     }
 
-    private synchronized Loaded current() throws IOException {
+    private synchronized TrustStore current() throws IOException {
         Optional<Path> bundle = bundles.stream().filter(Files::isRegularFile).findFirst();
         String version = "";
         if (bundle.isPresent()) {
@@ -84,7 +84,7 @@ public final class HostCertificates {
                 }
                 SSLContext context = SSLContext.getInstance("TLS");
                 context.init(null, trustOnly(roots).getTrustManagers(), null);
-                loaded = new Loaded(version, roots, context.getSocketFactory());
+                loaded = new TrustStore(version, roots, context.getSocketFactory());
             } catch (GeneralSecurityException e) {
                 throw failure(e);
             }

@@ -18,15 +18,15 @@ public final class LinuxClock {
     private LinuxClock() {}
 
     /** Returns whether any time daemon keeps the clock synchronized. */
-    public static boolean isSynchronised() throws LinuxException {
-        return synchronisedTime().isPresent();
+    public static boolean isSynchronized() throws LinuxException {
+        return synchronizedTime().isPresent();
     }
 
     /** Returns the kernel's time, in whole seconds, if a program such as an NTP client keeps it synchronised. */
-    public static Optional<Instant> synchronisedTime() throws LinuxException {
+    public static Optional<Instant> synchronizedTime() throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             // All zeros ask and change nothing.
-            MemorySegment answer = call.memory(TIMEX_BYTES);
+            MemorySegment answer = call.allocate(TIMEX_BYTES);
             int state = call.check(call.call(ADJTIMEX, answer.address()), "read the clock state");
             return state == NOT_SYNCHRONISED
                     ? Optional.empty()

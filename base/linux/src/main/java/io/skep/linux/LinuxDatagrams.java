@@ -45,14 +45,14 @@ public final class LinuxDatagrams {
     private static final MemorySegment SENDMSG = NativeCall.function("sendmsg");
 
     /** The source and destination of a received datagram, in the kernel's binary format. */
-    public record Ends(ByteBuffer remote, ByteBuffer local) {}
+    public record AddressPair(ByteBuffer remote, ByteBuffer local) {}
 
-    public record Datagram(Ends ends, ByteBuffer content) {}
+    public record Datagram(AddressPair addresses, ByteBuffer content) {}
 
     private LinuxDatagrams() {}
 
     /** Enables {@code IP_PKTINFO}, so that each received datagram reports its destination address. */
-    public static void tellEnds(int descriptor) throws IOException {
+    public static void enablePacketInfo(int descriptor) throws IOException {
         boolean four = LinuxSockets.address(descriptor).orElseThrow() instanceof Inet4Address;
         LinuxSockets.setOption(
                 descriptor,
@@ -65,9 +65,9 @@ public final class LinuxDatagrams {
     /** Receives a datagram without blocking; empty if none is queued. */
     public static Optional<Datagram> receiveNow(int descriptor, int bytesMax) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment name = call.memory(ADDRESS_BYTES);
-            MemorySegment control = call.memory(CONTROL_BYTES);
-            MemorySegment content = call.memory(bytesMax);
+            MemorySegment name = call.allocate(ADDRESS_BYTES);
+            MemorySegment control = call.allocate(CONTROL_BYTES);
+            MemorySegment content = call.allocate(bytesMax);
             MemorySegment header = header(call, name, control, content);
             int length = call.call(RECVMSG, descriptor, header.address(), MSG_DONTWAIT);
             if (length < 0) {
@@ -78,7 +78,7 @@ public final class LinuxDatagrams {
             }
             byte[] remote = name.asSlice(0, header.get(ValueLayout.JAVA_INT, NAME_LENGTH))
                     .toArray(ValueLayout.JAVA_BYTE);
-            Ends ends = new Ends(
+            AddressPair ends = new AddressPair(
                     ByteBuffer.wrap(remote), local(control, header.get(ValueLayout.JAVA_LONG, CONTROL_LENGTH)));
             return Optional.of(new Datagram(
                     ends, ByteBuffer.wrap(content.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE))));
@@ -97,20 +97,20 @@ public final class LinuxDatagrams {
     }
 
     /** Sends a reply from the destination address of the request to its source, without blocking. */
-    public static void answer(int descriptor, Ends asked, byte[] content) throws LinuxException {
+    public static void reply(int descriptor, AddressPair addresses, byte[] content) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment name = call.memory(asked.remote().remaining());
-            name.copyFrom(MemorySegment.ofBuffer(asked.remote()));
-            int length = asked.local().remaining();
-            MemorySegment control = call.memory(length == 0 ? 0 : (CONTROL_HEADER_BYTES + length + 7) & ~7);
+            MemorySegment name = call.allocate(addresses.remote().remaining());
+            name.copyFrom(MemorySegment.ofBuffer(addresses.remote()));
+            int length = addresses.local().remaining();
+            MemorySegment control = call.allocate(length == 0 ? 0 : (CONTROL_HEADER_BYTES + length + 7) & ~7);
             if (length > 0) {
                 boolean six = length == IPV6_BYTES;
                 control.set(ValueLayout.JAVA_LONG, 0, CONTROL_HEADER_BYTES + length);
                 control.set(ValueLayout.JAVA_INT, CONTROL_LEVEL, six ? LinuxSockets.IPPROTO_IPV6 : IPPROTO_IP);
                 control.set(ValueLayout.JAVA_INT, CONTROL_TYPE, six ? IPV6_PKTINFO : IP_PKTINFO);
-                control.asSlice(CONTROL_HEADER_BYTES).copyFrom(MemorySegment.ofBuffer(asked.local()));
+                control.asSlice(CONTROL_HEADER_BYTES).copyFrom(MemorySegment.ofBuffer(addresses.local()));
             }
-            MemorySegment bytes = call.memory(content.length);
+            MemorySegment bytes = call.allocate(content.length);
             bytes.copyFrom(MemorySegment.ofArray(content));
             MemorySegment header = header(call, name, control, bytes);
             call.check(call.call(SENDMSG, descriptor, header.address(), MSG_NOSIGNAL | MSG_DONTWAIT), "send");
@@ -119,10 +119,10 @@ public final class LinuxDatagrams {
 
     private static MemorySegment header(
             NativeCall call, MemorySegment name, MemorySegment control, MemorySegment content) {
-        MemorySegment vector = call.memory(2 * Long.BYTES);
+        MemorySegment vector = call.allocate(2 * Long.BYTES);
         vector.set(ValueLayout.JAVA_LONG, 0, content.address());
         vector.set(ValueLayout.JAVA_LONG, Long.BYTES, content.byteSize());
-        MemorySegment header = call.memory(HEADER_BYTES);
+        MemorySegment header = call.allocate(HEADER_BYTES);
         header.set(ValueLayout.JAVA_LONG, 0, name.address());
         header.set(ValueLayout.JAVA_INT, NAME_LENGTH, (int) name.byteSize());
         header.set(ValueLayout.JAVA_LONG, VECTOR, vector.address());

@@ -38,18 +38,18 @@ public final class LinuxException extends IOException {
 
     private final int number;
 
-    /** @param what the operation that failed */
-    public LinuxException(String what, int number) {
-        super(what + ": " + text(number));
+    /** @param operation the operation that failed */
+    public LinuxException(String operation, int number) {
+        super(operation + ": " + describe(number));
         this.number = number;
     }
 
     /** Returns the number of the error, as errno.h has it. */
-    public int number() {
+    public int errno() {
         return number;
     }
 
-    private static String text(int number) {
+    private static String describe(int number) {
         return switch (number) {
             case EPERM -> "operation not permitted";
             case ENOENT -> "no such file or directory";

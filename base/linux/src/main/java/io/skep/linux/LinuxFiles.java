@@ -67,11 +67,11 @@ public final class LinuxFiles {
     /**
      * Opens a file with a directory as the root of path resolution, so that no symlink can escape it.
      *
-     * @param folder descriptor of the directory
+     * @param directory descriptor of the directory
      * @return a descriptor
      */
-    public static int openUnder(int folder, String path, int flags) throws LinuxException {
-        return openUnder(folder, path, flags, 0);
+    public static int openUnder(int directory, String path, int flags) throws LinuxException {
+        return openUnder(directory, path, flags, 0);
     }
 
     static int create(Path path) throws LinuxException {
@@ -82,25 +82,25 @@ public final class LinuxFiles {
     }
 
     /** Creates a new file with mode 0600 and returns its descriptor for writing. */
-    public static int createUnder(int folder, String name) throws LinuxException {
-        return openUnder(folder, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0600);
+    public static int createUnder(int directory, String name) throws LinuxException {
+        return openUnder(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0600);
     }
 
-    private static int openUnder(int folder, String path, int flags, int mode) throws LinuxException {
+    private static int openUnder(int directory, String path, int flags, int mode) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment how = call.memory(OPEN_HOW_BYTES);
+            MemorySegment how = call.allocate(OPEN_HOW_BYTES);
             how.set(ValueLayout.JAVA_LONG, 0, flags | O_CLOEXEC);
             how.set(ValueLayout.JAVA_LONG, 8, mode);
             how.set(ValueLayout.JAVA_LONG, 16, RESOLVE_IN_ROOT);
-            int result = call.call(SYSCALL, OPENAT2, folder, call.pointer(path), how.address(), OPEN_HOW_BYTES);
+            int result = call.call(SYSCALL, OPENAT2, directory, call.pointer(path), how.address(), OPEN_HOW_BYTES);
             return call.check(result, "open " + path);
         }
     }
 
     /** Deletes a directory entry unless it is itself a directory; returns whether it did. */
-    public static boolean deleteUnder(int folder, String name) throws LinuxException {
+    public static boolean deleteUnder(int directory, String name) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            if (call.call(UNLINKAT, folder, call.pointer(name), 0) < 0) {
+            if (call.call(UNLINKAT, directory, call.pointer(name), 0) < 0) {
                 if (call.error() == LinuxException.EISDIR) {
                     return false;
                 }
@@ -190,7 +190,7 @@ public final class LinuxFiles {
         // Most files have none: room for one is made when it is there.
         int length = call.call(function, file, named, 0, 0);
         if (length >= 0) {
-            MemorySegment value = call.memory(XATTR_BYTES_MAX);
+            MemorySegment value = call.allocate(XATTR_BYTES_MAX);
             length = call.call(function, file, named, value.address(), XATTR_BYTES_MAX);
             if (length >= 0) {
                 return value.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE);
@@ -219,7 +219,7 @@ public final class LinuxFiles {
     }
 
     private static long times(NativeCall call, Instant time) {
-        MemorySegment times = call.memory(4 * Long.BYTES);
+        MemorySegment times = call.allocate(4 * Long.BYTES);
         for (int i = 0; i < 4; i += 2) {
             times.setAtIndex(ValueLayout.JAVA_LONG, i, time.getEpochSecond());
             times.setAtIndex(ValueLayout.JAVA_LONG, i + 1L, time.getNano());
@@ -240,7 +240,7 @@ public final class LinuxFiles {
      * @param mode permission bits
      * @param attributes extended attributes, by name
      */
-    public static void describe(
+    public static void setMetadata(
             int descriptor, long uid, long gid, int mode, Map<String, byte[]> attributes, Instant modified)
             throws LinuxException {
         try (NativeCall call = new NativeCall()) {

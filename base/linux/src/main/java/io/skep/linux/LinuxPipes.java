@@ -104,7 +104,7 @@ public final class LinuxPipes {
     }
 
     /** Watches a descriptor once more. */
-    public static void epollAgain(int epoll, int descriptor, int events, long data) throws LinuxException {
+    public static void epollModify(int epoll, int descriptor, int events, long data) throws LinuxException {
         epollControl(epoll, EPOLL_CTL_MOD, descriptor, events, data);
     }
 
@@ -115,7 +115,7 @@ public final class LinuxPipes {
     private static void epollControl(int epoll, int operation, int descriptor, int events, long data)
             throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment event = call.memory(EVENT_BYTES);
+            MemorySegment event = call.allocate(EVENT_BYTES);
             event.set(ValueLayout.JAVA_INT, 0, events);
             event.set(ValueLayout.JAVA_LONG_UNALIGNED, EVENT_DATA_OFFSET, data);
             call.check(call.call(EPOLL_CTL, epoll, operation, descriptor, event.address()), "epoll_ctl");
@@ -125,7 +125,7 @@ public final class LinuxPipes {
     /** Waits until descriptors are ready and returns the data they were added with, at most {@code max} of them. */
     public static long[] epollWait(int epoll, int max) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment events = call.memory((long) max * EVENT_BYTES);
+            MemorySegment events = call.allocate((long) max * EVENT_BYTES);
             int count = call.call(EPOLL_WAIT, epoll, events.address(), max, -1);
             if (count < 0 && call.error() == LinuxException.EINTR) {
                 return new long[0];

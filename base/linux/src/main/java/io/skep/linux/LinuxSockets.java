@@ -109,7 +109,7 @@ public final class LinuxSockets {
     }
 
     /** Sets the send buffer size, even beyond the system limit, so that a message of this length fits. */
-    public static void allowMessage(int descriptor, int bytes) throws LinuxException {
+    public static void setSendBufferSize(int descriptor, int bytes) throws LinuxException {
         setOption(descriptor, SOL_SOCKET, SO_SNDBUFFORCE, bytes, "set send buffer size to " + bytes + " bytes");
     }
 
@@ -124,7 +124,7 @@ public final class LinuxSockets {
             setOption(descriptor, SOL_SOCKET, SO_RCVBUFFORCE, queueBytes, "set receive buffer size");
         } catch (LinuxException e) {
             // Without privileges the default size has to do.
-            if (e.number() != LinuxException.EPERM) {
+            if (e.errno() != LinuxException.EPERM) {
                 throw e;
             }
         }
@@ -146,8 +146,8 @@ public final class LinuxSockets {
     /** Reads a socket option that takes its arguments from the buffer it fills. */
     public static byte[] option(int descriptor, int level, int option, byte[] request) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment value = call.memory(request.length).copyFrom(MemorySegment.ofArray(request));
-            MemorySegment length = call.memory(Integer.BYTES);
+            MemorySegment value = call.allocate(request.length).copyFrom(MemorySegment.ofArray(request));
+            MemorySegment length = call.allocate(Integer.BYTES);
             length.set(ValueLayout.JAVA_INT, 0, request.length);
             call.check(
                     call.call(GETSOCKOPT, descriptor, level, option, value.address(), length.address()), "getsockopt");
@@ -157,7 +157,7 @@ public final class LinuxSockets {
 
     static void setOption(int descriptor, int level, int option, int value, String what) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment memory = call.memory(Integer.BYTES);
+            MemorySegment memory = call.allocate(Integer.BYTES);
             memory.set(ValueLayout.JAVA_INT, 0, value);
             call.check(call.call(SETSOCKOPT, descriptor, level, option, memory.address(), Integer.BYTES), what);
         }
@@ -182,8 +182,8 @@ public final class LinuxSockets {
      */
     public static Optional<InetAddress> address(int descriptor) throws IOException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment name = call.memory(ADDRESS_BYTES);
-            MemorySegment length = call.memory(Integer.BYTES);
+            MemorySegment name = call.allocate(ADDRESS_BYTES);
+            MemorySegment length = call.allocate(Integer.BYTES);
             length.set(ValueLayout.JAVA_INT, 0, ADDRESS_BYTES);
             call.check(
                     call.call(GETSOCKNAME, descriptor, name.address(), length.address()), "descriptor " + descriptor);
@@ -202,7 +202,7 @@ public final class LinuxSockets {
     }
 
     /** Makes an ICMP socket receive only messages of this type. */
-    public static void acceptOnly(int descriptor, int icmpType) throws LinuxException {
+    public static void setIcmpFilter(int descriptor, int icmpType) throws LinuxException {
         setOption(descriptor, SOL_RAW, ICMP_FILTER, ~(1 << icmpType), "set ICMP_FILTER");
     }
 
@@ -210,7 +210,7 @@ public final class LinuxSockets {
     public static void sendTo(int descriptor, InetAddress to, byte[] message) throws LinuxException {
         byte[] name = socketName(new InetSocketAddress(to, 0));
         try (NativeCall call = new NativeCall()) {
-            MemorySegment address = call.memory(ADDRESS_BYTES);
+            MemorySegment address = call.allocate(ADDRESS_BYTES);
             MemorySegment.copy(name, 0, address, ValueLayout.JAVA_BYTE, 0, name.length);
             int sent = call.call(
                     SENDTO,
@@ -227,7 +227,7 @@ public final class LinuxSockets {
     /** Receives a message without blocking; empty if none is queued. */
     public static Optional<byte[]> receiveNow(int descriptor, int bytesMax) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment message = call.memory(bytesMax);
+            MemorySegment message = call.allocate(bytesMax);
             int length = call.call(RECV, descriptor, message.address(), bytesMax, MSG_DONTWAIT);
             if (length >= 0) {
                 return Optional.of(message.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE));
@@ -253,7 +253,7 @@ public final class LinuxSockets {
     /** Blocks until a message arrives, and returns at most {@code bytesMax} bytes of it. */
     public static byte[] receive(int descriptor, int bytesMax) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment message = call.memory(bytesMax);
+            MemorySegment message = call.allocate(bytesMax);
             while (true) {
                 int length = call.call(RECV, descriptor, message.address(), bytesMax, 0);
                 if (length >= 0) {
@@ -283,7 +283,7 @@ public final class LinuxSockets {
         byte[] payload = text.getBytes(StandardCharsets.UTF_8);
         int descriptor = socket(AF_UNIX, SOCK_DGRAM, 0);
         try (NativeCall call = new NativeCall()) {
-            MemorySegment address = call.memory(ADDRESS_BYTES);
+            MemorySegment address = call.allocate(ADDRESS_BYTES);
             address.set(ValueLayout.JAVA_SHORT, 0, (short) AF_UNIX);
             MemorySegment.copy(path, 0, address, ValueLayout.JAVA_BYTE, 2, path.length);
             int sent = call.call(

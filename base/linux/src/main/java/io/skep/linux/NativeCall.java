@@ -26,7 +26,7 @@ final class NativeCall implements AutoCloseable {
     private static final int ARGUMENTS_MAX = 6;
 
     /** Room for the arguments of most calls, so that they need one piece of memory. */
-    private static final int ROOM_BYTES = 512;
+    private static final int SCRATCH_BYTES = 512;
 
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
     private static final Linker LINKER = Linker.nativeLinker();
@@ -36,8 +36,8 @@ final class NativeCall implements AutoCloseable {
             FunctionDescriptor.of(LONG, LONG, LONG, LONG, LONG, LONG, LONG), Linker.Option.captureCallState("errno"));
 
     private final Arena arena = Arena.ofConfined();
-    private final MemorySegment room = arena.allocate(ROOM_BYTES, 8);
-    private final MemorySegment error = room.asSlice(0, ERROR_LAYOUT.byteSize());
+    private final MemorySegment scratch = arena.allocate(SCRATCH_BYTES, 8);
+    private final MemorySegment error = scratch.asSlice(0, ERROR_LAYOUT.byteSize());
     private long used = aligned(ERROR_LAYOUT.byteSize());
 
     /** Finds a function by its name. */
@@ -46,11 +46,11 @@ final class NativeCall implements AutoCloseable {
     }
 
     /** Returns memory that is all zeros. */
-    MemorySegment memory(long bytes) {
-        if (bytes > ROOM_BYTES - used) {
+    MemorySegment allocate(long bytes) {
+        if (bytes > SCRATCH_BYTES - used) {
             return arena.allocate(bytes, 8);
         }
-        MemorySegment memory = room.asSlice(used, bytes);
+        MemorySegment memory = scratch.asSlice(used, bytes);
         used += aligned(bytes);
         return memory;
     }
@@ -61,17 +61,17 @@ final class NativeCall implements AutoCloseable {
 
     /** Returns a pointer to a text that ends with a zero. */
     long pointer(String text) {
-        byte[] bytes = FileNames.bytes(text);
+        byte[] bytes = FileNames.encode(text);
         return pointer(Arrays.copyOf(bytes, bytes.length + 1));
     }
 
     long pointer(Path path) {
-        return pointer(FileNames.text(path));
+        return pointer(FileNames.decode(path));
     }
 
     /** Returns a pointer to a copy of the bytes. */
     long pointer(byte[] bytes) {
-        MemorySegment memory = memory(Math.max(1, bytes.length));
+        MemorySegment memory = allocate(Math.max(1, bytes.length));
         MemorySegment.copy(bytes, 0, memory, ValueLayout.JAVA_BYTE, 0, bytes.length);
         return memory.address();
     }
@@ -103,15 +103,15 @@ final class NativeCall implements AutoCloseable {
     }
 
     /** Returns the result of a call, or throws what went wrong when it is negative. */
-    int check(int result, String what) throws LinuxException {
+    int check(int result, String operation) throws LinuxException {
         if (result < 0) {
-            throw failure(what);
+            throw failure(operation);
         }
         return result;
     }
 
-    LinuxException failure(String what) {
-        return new LinuxException(what, error());
+    LinuxException failure(String operation) {
+        return new LinuxException(operation, error());
     }
 
     /** Returns the number of the error of the last call that failed, as errno.h has it. */

@@ -49,7 +49,7 @@ public final class NativeSha256 extends MessageDigest {
     }
 
     private MemorySegment state(NativeCall call) {
-        MemorySegment memory = call.memory(STATE_BYTES);
+        MemorySegment memory = call.allocate(STATE_BYTES);
         if (state == null) {
             var _ = call.call(functions.begin(), memory.address());
         } else {
@@ -67,7 +67,7 @@ public final class NativeSha256 extends MessageDigest {
     protected void engineUpdate(byte[] bytes, int offset, int length) {
         try (NativeCall call = new NativeCall()) {
             MemorySegment now = state(call);
-            MemorySegment piece = call.memory(length);
+            MemorySegment piece = call.allocate(length);
             MemorySegment.copy(bytes, offset, piece, ValueLayout.JAVA_BYTE, 0, length);
             var _ = call.call(functions.update(), now.address(), piece.address(), length);
             state = now.toArray(ValueLayout.JAVA_BYTE);
@@ -77,7 +77,7 @@ public final class NativeSha256 extends MessageDigest {
     @Override
     protected byte[] engineDigest() {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment digest = call.memory(DIGEST_BYTES);
+            MemorySegment digest = call.allocate(DIGEST_BYTES);
             var _ = call.call(functions.end(), digest.address(), state(call).address());
             state = null;
             return digest.toArray(ValueLayout.JAVA_BYTE);

@@ -37,14 +37,14 @@ public final class ReachableAddresses {
     private static final int ADDRESSES_MAX = 16;
 
     private final Resolver resolver;
-    private final Map<String, Choice> cache = Collections.synchronizedMap(new LinkedHashMap<>() {
+    private final Map<String, CachedAddress> cache = Collections.synchronizedMap(new LinkedHashMap<>() {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Choice> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<String, CachedAddress> eldest) {
             return size() > CACHE_MAX;
         }
     });
 
-    private record Choice(InetAddress address, long sinceNanos) {}
+    private record CachedAddress(InetAddress address, long sinceNanos) {}
 
     /** Looks up all addresses of a host name. */
     @FunctionalInterface
@@ -67,12 +67,12 @@ public final class ReachableAddresses {
             return all[0];
         }
         String key = host + " " + port;
-        Choice known = cache.get(key);
+        CachedAddress known = cache.get(key);
         if (known != null && System.nanoTime() - known.sinceNanos() < CACHED.toNanos()) {
             return known.address();
         }
         InetAddress address = race(alternating(all), port, timeout);
-        cache.put(key, new Choice(address, System.nanoTime()));
+        cache.put(key, new CachedAddress(address, System.nanoTime()));
         return address;
     }
 

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** Finds executables in the {@code PATH} and in the sbin directories. */
 public final class SearchPath {
-    private static final String OF_ADMINISTRATORS = "/usr/sbin:/usr/local/sbin:/sbin";
+    private static final String SBIN_DIRECTORIES = "/usr/sbin:/usr/local/sbin:/sbin";
 
     private SearchPath() {}
 
@@ -16,10 +16,10 @@ public final class SearchPath {
         if (program.indexOf('/') >= 0) {
             return Files.isExecutable(Path.of(program)) ? Optional.of(program) : Optional.empty();
         }
-        String path = System.getenv().getOrDefault("PATH", "") + File.pathSeparator + OF_ADMINISTRATORS;
-        for (String folder : path.split(File.pathSeparator, -1)) {
-            Path file = Path.of(folder, program);
-            if (!folder.isEmpty() && Files.isExecutable(file) && !Files.isDirectory(file)) {
+        String path = System.getenv().getOrDefault("PATH", "") + File.pathSeparator + SBIN_DIRECTORIES;
+        for (String directory : path.split(File.pathSeparator, -1)) {
+            Path file = Path.of(directory, program);
+            if (!directory.isEmpty() && Files.isExecutable(file) && !Files.isDirectory(file)) {
                 return Optional.of(file.toString());
             }
         }

@@ -16,30 +16,30 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("parser")
 final class FileNamesTest {
     @Property(seed = "1")
-    void everyNameComesBack(@ForAll byte[] name) {
-        assertThat(FileNames.bytes(FileNames.text(name))).isEqualTo(name);
+    void bytesRoundTrip(@ForAll byte[] name) {
+        assertThat(FileNames.encode(FileNames.decode(name))).isEqualTo(name);
     }
 
     @Property(seed = "1")
-    void everyTextIsItself(@ForAll String text) {
+    void stringsRoundTrip(@ForAll String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-        assertThat(FileNames.text(utf8)).isEqualTo(new String(utf8, StandardCharsets.UTF_8));
+        assertThat(FileNames.decode(utf8)).isEqualTo(new String(utf8, StandardCharsets.UTF_8));
     }
 
     @Test
-    void everyByteIsInTheNameOfAFile(@TempDir Path folder) throws IOException {
+    void fileNamesPreserveEveryByte(@TempDir Path folder) throws IOException {
         for (int each = 1; each < 256; each++) {
             if (each == '/') {
                 continue;
             }
-            String name = FileNames.text(new byte[] {'a', (byte) each, 'b'});
+            String name = FileNames.decode(new byte[] {'a', (byte) each, 'b'});
             Path file = folder.resolve(FileNames.path(name));
             Files.createFile(file);
             try (var files = Files.list(folder)) {
                 List<Path> all = files.toList();
                 assertThat(all).hasSize(1);
-                assertThat(FileNames.text(all.getFirst().getFileName())).isEqualTo(name);
-                assertThat(FileNames.text(all.getFirst())).isEqualTo(folder + "/" + name);
+                assertThat(FileNames.decode(all.getFirst().getFileName())).isEqualTo(name);
+                assertThat(FileNames.decode(all.getFirst())).isEqualTo(folder + "/" + name);
             }
             Files.delete(file);
         }

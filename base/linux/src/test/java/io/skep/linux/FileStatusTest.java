@@ -35,7 +35,7 @@ class FileStatusTest {
     }
 
     @Test
-    void tellsOfFilesLinksFoldersAndDevicesWhatJavaDoes() throws Exception {
+    void matchesJdkForFilesLinksDirectoriesAndDevices() throws Exception {
         Path file = Files.writeString(folder.resolve("green"), "text");
         Files.setLastModifiedTime(file, FileTime.from(Instant.parse("1969-12-31T23:59:58.123456789Z")));
         Path link = Files.createSymbolicLink(folder.resolve("link"), Path.of("/nowhere"));
@@ -48,7 +48,7 @@ class FileStatusTest {
     }
 
     @Test
-    void findsWhatIsInAnOpenFolderAndSaysWhenNothingIs() throws Exception {
+    void findsDirectoryEntryOrReturnsNull() throws Exception {
         Path file = Files.writeString(folder.resolve("file"), "text");
         int open = LinuxFiles.open(folder, LinuxFiles.O_PATH);
         try {

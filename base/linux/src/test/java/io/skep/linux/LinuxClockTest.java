@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class LinuxClockTest {
     @Test
-    void theKernelTellsWithoutRoot() {
-        assertThatCode(LinuxClock::isSynchronised).doesNotThrowAnyException();
+    void readsClockStateWithoutRoot() {
+        assertThatCode(LinuxClock::isSynchronized).doesNotThrowAnyException();
     }
 }

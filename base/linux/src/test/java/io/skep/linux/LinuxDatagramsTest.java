@@ -21,19 +21,19 @@ class LinuxDatagramsTest {
 
     @ParameterizedTest
     @CsvSource({"0.0.0.0, 127.0.0.1", "0.0.0.0, 127.7.7.7", "::, ::1"})
-    void anAnswerLeavesFromTheAddressThatWasAsked(String bound, String asked) throws IOException {
+    void repliesFromDestinationAddressOfRequest(String bound, String asked) throws IOException {
         int port = freePort();
         InetSocketAddress any = new InetSocketAddress(InetAddress.ofLiteral(bound), port);
         int descriptor = LinuxSockets.boundSocket(any, LinuxSockets.SOCK_DGRAM, 0);
         try (DatagramSocket client = new DatagramSocket()) {
-            LinuxDatagrams.tellEnds(descriptor);
+            LinuxDatagrams.enablePacketInfo(descriptor);
             // It takes nothing from anybody else.
             client.connect(InetAddress.ofLiteral(asked), port);
             for (int length : new int[] {1, 60_000}) {
                 client.send(new DatagramPacket(new byte[length], length));
                 Datagram question = await(descriptor);
                 assertThat(question.content().remaining()).isEqualTo(length);
-                LinuxDatagrams.answer(descriptor, question.ends(), new byte[length + 1]);
+                LinuxDatagrams.reply(descriptor, question.addresses(), new byte[length + 1]);
                 DatagramPacket answer = new DatagramPacket(new byte[BYTES_MAX], BYTES_MAX);
                 client.receive(answer);
                 assertThat(answer.getLength()).isEqualTo(length + 1);

@@ -15,9 +15,9 @@ class NativeCallTest {
     private Path folder;
 
     @Test
-    void eachOfTheSixArgumentsReachesItsPlace() {
+    void passesAllSixArguments() {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment text = call.memory(64);
+            MemorySegment text = call.allocate(64);
             int length = call.call(
                     NativeCall.function("snprintf"),
                     text.address(),
@@ -33,21 +33,21 @@ class NativeCallTest {
     }
 
     @Test
-    void aNegativeResultOf32BitsIsAFailureThatNamesItsReason() {
+    void negativeResultThrowsWithErrnoText() {
         assertThatThrownBy(() -> LinuxFiles.open(folder.resolve("none"), LinuxFiles.O_RDONLY))
                 .isInstanceOfSatisfying(
-                        LinuxException.class, e -> assertThat(e.number()).isEqualTo(LinuxException.ENOENT))
+                        LinuxException.class, e -> assertThat(e.errno()).isEqualTo(LinuxException.ENOENT))
                 .hasMessage("open " + folder.resolve("none") + ": no such file or directory");
     }
 
     @Test
-    void aFileIsReadUnderTheFolderThatItIsLookedUpIn() throws Exception {
+    void resolvesPathUnderGivenRoot() throws Exception {
         Files.writeString(folder.resolve("file"), "text");
         Files.createSymbolicLink(folder.resolve("link"), Path.of("/../file"));
         int root = LinuxFiles.open(folder, LinuxFiles.O_DIRECTORY);
         int file = LinuxFiles.openUnder(root, "link", LinuxFiles.O_RDONLY);
         try (NativeCall call = new NativeCall()) {
-            MemorySegment into = call.memory(16);
+            MemorySegment into = call.allocate(16);
 
             assertThat(LinuxPipes.read(file, into)).isEqualTo(4);
             assertThat(into.getString(0, StandardCharsets.UTF_8)).isEqualTo("text");

@@ -1,7 +1,8 @@
 package io.skep.cli;
 
-import io.skep.certs.CertificateFolder;
 import io.skep.certs.CredentialException;
+import io.skep.certs.api.CertificateDirectory;
+import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ final class AccessCommand implements Runnable {
 
     private AccessCommand() {}
 
-    static CommandLine commandLine(Terminal terminal) {
+    static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new AccessCommand())
                 .addSubcommand(new Enable(terminal))
                 .addSubcommand(new Disable(terminal))
@@ -60,12 +61,12 @@ final class AccessCommand implements Runnable {
             description = "Enable access control. Fails if it would lock you out.",
             mixinStandardHelpOptions = true)
     private static final class Enable implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
-        private Enable(Terminal terminal) {
+        private Enable(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -83,12 +84,12 @@ final class AccessCommand implements Runnable {
             description = "Disable access control: every certificate has the admin role again. Rules are kept.",
             mixinStandardHelpOptions = true)
     private static final class Disable implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
-        private Disable(Terminal terminal) {
+        private Disable(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -110,10 +111,10 @@ final class AccessCommand implements Runnable {
             },
             mixinStandardHelpOptions = true)
     private static final class Grant implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Parameters(
                 index = "0",
@@ -150,7 +151,7 @@ final class AccessCommand implements Runnable {
                         + " ulimit, volume or volume-driver")
         private List<String> allowed = new ArrayList<>();
 
-        private Grant(Terminal terminal) {
+        private Grant(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -181,10 +182,10 @@ final class AccessCommand implements Runnable {
             },
             mixinStandardHelpOptions = true)
     private static final class Socket implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Parameters(index = "0", paramLabel = "NAME", description = "Socket name, such as traefik")
         private String name = "";
@@ -202,7 +203,7 @@ final class AccessCommand implements Runnable {
                 description = "Limit the role to a stack; * is a wildcard (repeatable)")
         private List<String> stacks = new ArrayList<>();
 
-        private Socket(Terminal terminal) {
+        private Socket(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -228,10 +229,10 @@ final class AccessCommand implements Runnable {
             },
             mixinStandardHelpOptions = true)
     private static final class Revoke implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Parameters(
                 arity = "0..1",
@@ -245,17 +246,17 @@ final class AccessCommand implements Runnable {
                 description = "Certificate to revoke, such as skep-certs/clients/anna/cert.pem")
         private @Nullable Path certificate;
 
-        private Revoke(Terminal terminal) {
+        private Revoke(CommandContext terminal) {
             this.terminal = terminal;
         }
 
         @Override
         public Integer call() throws IOException, CredentialException {
             if ((subject == null) == (certificate == null)) {
-                throw new EngineApi.RefusedException("specify either SUBJECT or --certificate FILE");
+                throw new DaemonClient.RequestException("specify either SUBJECT or --certificate FILE");
             }
             if (certificate != null) {
-                var identity = CertificateFolder.identity(certificate);
+                var identity = CertificateDirectory.identity(certificate);
                 var _ = engine.post(
                         PATH,
                         Map.of(
@@ -271,12 +272,12 @@ final class AccessCommand implements Runnable {
 
     @Command(name = "ls", description = "List access rules.", mixinStandardHelpOptions = true)
     private static final class ListRules implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
-        private ListRules(Terminal terminal) {
+        private ListRules(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -323,10 +324,10 @@ final class AccessCommand implements Runnable {
             description = "Show a node's audit log, one JSON line per request.",
             mixinStandardHelpOptions = true)
     private static final class Log implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Option(
                 names = "--user",
@@ -342,15 +343,15 @@ final class AccessCommand implements Runnable {
                 description = "Number of lines to show from the end of the log (default: ${DEFAULT-VALUE})")
         private int tail;
 
-        private Log(Terminal terminal) {
+        private Log(CommandContext terminal) {
             this.terminal = terminal;
         }
 
         @Override
         public Integer call() throws IOException {
-            Map<?, ?> log = engine.get(PATH + "/log?tail=" + tail + "&user=" + WhyCommand.encoded(user));
+            Map<?, ?> log = engine.get(PATH + "/log?tail=" + tail + "&user=" + WhyCommand.urlEncode(user));
             for (Map<?, ?> entry : JsonFields.objects(log, "Entries")) {
-                terminal.out().println(EngineApi.json(entry));
+                terminal.out().println(DaemonClient.json(entry));
             }
             return CommandLine.ExitCode.OK;
         }
@@ -364,10 +365,10 @@ final class AccessCommand implements Runnable {
             },
             mixinStandardHelpOptions = true)
     private static final class Check implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Option(names = "--group", paramLabel = "GROUP", description = "Group in the user's certificate (repeatable)")
         private List<String> groups = new ArrayList<>();
@@ -378,7 +379,7 @@ final class AccessCommand implements Runnable {
         @Parameters(index = "1..*", paramLabel = "COMMAND", description = "Arguments of the docker command")
         private List<String> words = new ArrayList<>();
 
-        private Check(Terminal terminal) {
+        private Check(CommandContext terminal) {
             this.terminal = terminal;
         }
 

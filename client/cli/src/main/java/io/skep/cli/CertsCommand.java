@@ -1,11 +1,11 @@
 package io.skep.cli;
 
-import io.skep.certs.CertificateFolder;
-import io.skep.certs.CertificateOptions;
 import io.skep.certs.CredentialException;
-import io.skep.certs.HostAddress;
-import io.skep.certs.HostsFile;
-import io.skep.certs.WrittenText;
+import io.skep.certs.TextDecoder;
+import io.skep.certs.api.CertificateDirectory;
+import io.skep.certs.api.CertificateOptions;
+import io.skep.certs.api.HostAddress;
+import io.skep.certs.api.HostsFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -42,7 +42,7 @@ final class CertsCommand implements Runnable {
 
     private CertsCommand() {}
 
-    static CommandLine commandLine(Terminal terminal) {
+    static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new CertsCommand())
                 .addSubcommand(new Init(terminal))
                 .addSubcommand(new Server(terminal))
@@ -58,7 +58,7 @@ final class CertsCommand implements Runnable {
     }
 
     /** Options for the certificate directory and the passphrase of its CA key. */
-    private static final class Place {
+    private static final class DirectoryOptions {
         @Option(
                 names = "--dir",
                 paramLabel = "DIR",
@@ -73,15 +73,15 @@ final class CertsCommand implements Runnable {
                         + PASSPHRASE_VARIABLE + ", or prompt)")
         private @Nullable Path passphraseFile;
 
-        CertificateFolder open(Terminal terminal) throws CredentialException {
-            return CertificateFolder.open(folder, keyFile -> {
-                char[] given = given(terminal);
-                return given != null ? given : terminal.secrets().ask("Passphrase for " + keyFile);
+        CertificateDirectory open(CommandContext terminal) throws CredentialException {
+            return CertificateDirectory.open(folder, keyFile -> {
+                char[] given = configuredPassphrase(terminal);
+                return given != null ? given : terminal.secrets().prompt("Passphrase for " + keyFile);
             });
         }
 
         /** The passphrase from the file or the environment; null when there is none. */
-        char @Nullable [] given(Terminal terminal) throws CredentialException {
+        char @Nullable [] configuredPassphrase(CommandContext terminal) throws CredentialException {
             String text = terminal.environment().get(PASSPHRASE_VARIABLE);
             String origin = "environment variable " + PASSPHRASE_VARIABLE;
             if (passphraseFile != null) {
@@ -91,12 +91,12 @@ final class CertsCommand implements Runnable {
             if (text == null) {
                 return null;
             }
-            return requireUsable(text.toCharArray(), origin);
+            return requireNonEmpty(text.toCharArray(), origin);
         }
 
         private static String readFirstLine(Path file) throws CredentialException {
             try {
-                return WrittenText.decode(Files.readAllBytes(file))
+                return TextDecoder.decode(Files.readAllBytes(file))
                         .lines()
                         .findFirst()
                         .orElse("");
@@ -107,7 +107,7 @@ final class CertsCommand implements Runnable {
             }
         }
 
-        static char[] requireUsable(char[] passphrase, String origin) throws CredentialException {
+        static char[] requireNonEmpty(char[] passphrase, String origin) throws CredentialException {
             if (passphrase.length == 0) {
                 throw new CredentialException("invalid passphrase from " + origin + ": it must not be empty");
             }
@@ -116,7 +116,7 @@ final class CertsCommand implements Runnable {
     }
 
     /** Options for issuing certificates. */
-    private static final class Making {
+    private static final class IssueOptions {
         private static final int MAXIMUM_DAYS = 36_500;
 
         @Option(names = "--rsa", description = "Use RSA 3072 keys instead of ECDSA P-256")
@@ -165,10 +165,10 @@ final class CertsCommand implements Runnable {
     /** Creates the CA. */
     @Command(name = "init", description = "Create the certificate authority (CA).", mixinStandardHelpOptions = true)
     private static final class Init implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private Place place = new Place();
+        private DirectoryOptions place = new DirectoryOptions();
 
         @Option(names = "--passphrase", description = "Prompt for a passphrase and encrypt the CA key with it")
         private boolean askPassphrase;
@@ -183,20 +183,20 @@ final class CertsCommand implements Runnable {
                 description = "Validity period in days (default: ${DEFAULT-VALUE})")
         private int days;
 
-        private Init(Terminal terminal) {
+        private Init(CommandContext terminal) {
             this.terminal = terminal;
         }
 
         @Override
         public Integer call() throws CredentialException, IOException {
-            char @Nullable [] passphrase = place.given(terminal);
+            char @Nullable [] passphrase = place.configuredPassphrase(terminal);
             if (passphrase == null && askPassphrase) {
                 passphrase = askTwice();
             }
-            CertificateFolder.create(
+            CertificateDirectory.create(
                     place.folder,
                     rsa,
-                    Making.validity(days),
+                    IssueOptions.validity(days),
                     passphrase,
                     terminal.clock().instant());
             terminal.out().println("Created the CA in " + place.folder + ":");
@@ -213,8 +213,9 @@ final class CertsCommand implements Runnable {
         }
 
         private char[] askTwice() throws CredentialException {
-            char[] first = Place.requireUsable(terminal.secrets().ask("Passphrase for the CA key"), "the prompt");
-            if (!Arrays.equals(first, terminal.secrets().ask("Repeat the passphrase"))) {
+            char[] first = DirectoryOptions.requireNonEmpty(
+                    terminal.secrets().prompt("Passphrase for the CA key"), "the prompt");
+            if (!Arrays.equals(first, terminal.secrets().prompt("Repeat the passphrase"))) {
                 throw new CredentialException("the passphrases do not match; nothing was created");
             }
             return first;
@@ -224,13 +225,13 @@ final class CertsCommand implements Runnable {
     /** Issues a server certificate. */
     @Command(name = "server", description = "Issue a server certificate for one host.", mixinStandardHelpOptions = true)
     private static final class Server implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private Place place = new Place();
+        private DirectoryOptions place = new DirectoryOptions();
 
         @Mixin
-        private Making making = new Making();
+        private IssueOptions making = new IssueOptions();
 
         @Parameters(paramLabel = "NAME", description = "Host name, such as pi-1")
         private String name = "";
@@ -243,7 +244,7 @@ final class CertsCommand implements Runnable {
                 description = "DNS name or IP address that clients connect to (repeatable)")
         private List<String> addresses = new ArrayList<>();
 
-        private Server(Terminal terminal) {
+        private Server(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -266,13 +267,13 @@ final class CertsCommand implements Runnable {
             description = "Issue a client certificate for a user or an application.",
             mixinStandardHelpOptions = true)
     private static final class Client implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private Place place = new Place();
+        private DirectoryOptions place = new DirectoryOptions();
 
         @Mixin
-        private Making making = new Making();
+        private IssueOptions making = new IssueOptions();
 
         @Parameters(paramLabel = "NAME", description = "User or application name, such as alice")
         private String name = "";
@@ -292,7 +293,7 @@ final class CertsCommand implements Runnable {
                 description = "Group of the user, for access control (repeatable)")
         private List<String> groups = new ArrayList<>();
 
-        private Client(Terminal terminal) {
+        private Client(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -327,24 +328,24 @@ final class CertsCommand implements Runnable {
             },
             mixinStandardHelpOptions = true)
     private static final class Fleet implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private Place place = new Place();
+        private DirectoryOptions place = new DirectoryOptions();
 
         @Mixin
-        private Making making = new Making();
+        private IssueOptions making = new IssueOptions();
 
         @Parameters(paramLabel = "HOSTS_FILE", description = "File with the list of hosts")
         private Path hostsFile = Path.of("");
 
-        private Fleet(Terminal terminal) {
+        private Fleet(CommandContext terminal) {
             this.terminal = terminal;
         }
 
         @Override
         public Integer call() throws CredentialException, IOException {
-            List<HostsFile.Machine> machines = HostsFile.read(hostsFile);
+            List<HostsFile.HostEntry> machines = HostsFile.read(hostsFile);
             List<Path> made = place.open(terminal)
                     .addFleet(machines, making.options(), terminal.clock().instant());
             for (Path machine : made) {
@@ -365,21 +366,21 @@ final class CertsCommand implements Runnable {
     private static final class Show implements Callable<Integer> {
         private static final String ROW = "%-24s %-9s %-10s %9s  %s";
 
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private Place place = new Place();
+        private DirectoryOptions place = new DirectoryOptions();
 
-        private Show(Terminal terminal) {
+        private Show(CommandContext terminal) {
             this.terminal = terminal;
         }
 
         @Override
         public Integer call() throws CredentialException, IOException {
             Instant now = terminal.clock().instant();
-            List<CertificateFolder.Entry> entries = place.open(terminal).list();
+            List<CertificateDirectory.Entry> entries = place.open(terminal).list();
             terminal.out().println(ROW.formatted("NAME", "KIND", "EXPIRES", "DAYS LEFT", "ADDRESSES"));
-            for (CertificateFolder.Entry entry : entries) {
+            for (CertificateDirectory.Entry entry : entries) {
                 long days = Duration.between(now, entry.notAfter()).toDays();
                 terminal.out()
                         .println(ROW.formatted(
@@ -403,10 +404,10 @@ final class CertsCommand implements Runnable {
             },
             mixinStandardHelpOptions = true)
     private static final class Renew implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private Place place = new Place();
+        private DirectoryOptions place = new DirectoryOptions();
 
         @Parameters(paramLabel = "NAME", arity = "0..*", description = "Host or client names")
         private List<String> names = new ArrayList<>();
@@ -428,7 +429,7 @@ final class CertsCommand implements Runnable {
                 description = "Validity period in days from now (default: 730, or 3650 for the CA)")
         private @Nullable Integer days;
 
-        private Renew(Terminal terminal) {
+        private Renew(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -437,14 +438,14 @@ final class CertsCommand implements Runnable {
             if (withinDays < 0) {
                 throw new CredentialException("invalid --within " + withinDays + ": expected 0 or more");
             }
-            List<CertificateFolder.Entry> renewed = place.open(terminal)
+            List<CertificateDirectory.Entry> renewed = place.open(terminal)
                     .renew(
                             names,
                             Duration.ofDays(withinDays),
                             newKeys,
-                            days == null ? null : Making.validity(days),
+                            days == null ? null : IssueOptions.validity(days),
                             terminal.clock().instant());
-            for (CertificateFolder.Entry entry : renewed) {
+            for (CertificateDirectory.Entry entry : renewed) {
                 terminal.out().println("Renewed " + entry.file() + " until " + day(entry.notAfter()) + advice(entry));
             }
             if (renewed.isEmpty()) {
@@ -453,7 +454,7 @@ final class CertsCommand implements Runnable {
             return CommandLine.ExitCode.OK;
         }
 
-        private String advice(CertificateFolder.Entry entry) {
+        private String advice(CertificateDirectory.Entry entry) {
             return switch (entry.kind()) {
                 case AUTHORITY -> ": copy the new ca.pem to every host and client";
                 case SERVER ->

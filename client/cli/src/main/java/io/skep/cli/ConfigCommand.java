@@ -1,8 +1,8 @@
 package io.skep.cli;
 
-import io.skep.daemon.config.Arguments;
+import io.skep.daemon.config.DaemonArguments;
+import io.skep.daemon.config.HostEnvironment;
 import io.skep.daemon.config.LoadedConfiguration;
-import io.skep.daemon.config.Surroundings;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ final class ConfigCommand implements Runnable {
 
     private ConfigCommand() {}
 
-    static CommandLine commandLine(Terminal terminal) {
+    static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new ConfigCommand()).addSubcommand(new Explain(terminal));
     }
 
@@ -43,12 +43,12 @@ final class ConfigCommand implements Runnable {
             customSynopsis = "skep config explain [SKEPD_OPTIONS]",
             mixinStandardHelpOptions = true)
     private static final class Explain implements Runnable {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Unmatched
         private List<String> flags = new ArrayList<>();
 
-        Explain(Terminal terminal) {
+        Explain(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -56,7 +56,7 @@ final class ConfigCommand implements Runnable {
         public void run() {
             PrintWriter out = terminal.out();
             LoadedConfiguration loaded =
-                    LoadedConfiguration.load(Arguments.parse(flags), Surroundings.ofThisProcess(false));
+                    LoadedConfiguration.load(DaemonArguments.parse(flags), HostEnvironment.ofThisProcess(false));
             out.println("configuration file: "
                     + loaded.file().map(Object::toString).orElse("none (the default file does not exist)"));
             out.print(loaded.explanation());

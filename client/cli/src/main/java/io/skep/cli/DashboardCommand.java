@@ -1,5 +1,6 @@
 package io.skep.cli;
 
+import io.skep.cli.engine.DaemonClient;
 import io.skep.dashboard.DashboardServer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,11 +21,11 @@ import picocli.CommandLine.Option;
 final class DashboardCommand implements Callable<Integer> {
     private static final int PORT_MAX = 65535;
 
-    private final Terminal terminal;
+    private final CommandContext terminal;
     private final InputStream keyboard;
 
     @Mixin
-    private EngineApi engine = new EngineApi();
+    private DaemonClient engine = new DaemonClient();
 
     @Option(
             names = {"-p", "--port"},
@@ -33,7 +34,7 @@ final class DashboardCommand implements Callable<Integer> {
             description = "Port to listen on, on localhost only (default: any free port)")
     private int port;
 
-    DashboardCommand(Terminal terminal, InputStream keyboard) {
+    DashboardCommand(CommandContext terminal, InputStream keyboard) {
         this.terminal = terminal;
         this.keyboard = keyboard;
     }
@@ -41,20 +42,20 @@ final class DashboardCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (port < 0 || port > PORT_MAX) {
-            throw new EngineApi.RefusedException(
+            throw new DaemonClient.RequestException(
                     "invalid --port " + port + ": expected 1 to " + PORT_MAX + ", or 0 for any free port");
         }
         // Report connection errors in the terminal rather than in the browser.
         engine.get("/version");
         try (DashboardServer server = start()) {
-            terminal.out().println(server.newAddress());
-            server.prepare();
+            terminal.out().println(server.newLoginUrl());
+            server.warmUp();
             terminal.out()
                     .println("Open this URL in a browser on this host. It works once: press Enter for a new one,"
                             + " or Ctrl-C to stop the dashboard.");
             for (int key = keyboard.read(); key >= 0; key = keyboard.read()) {
                 if (key == '\n') {
-                    terminal.out().println(server.newAddress());
+                    terminal.out().println(server.newLoginUrl());
                 }
             }
             // Standard input is closed, as in a systemd service: run until the process is stopped.
@@ -65,9 +66,9 @@ final class DashboardCommand implements Callable<Integer> {
 
     private DashboardServer start() throws IOException {
         try {
-            return DashboardServer.start(port, engine::line);
+            return DashboardServer.start(port, engine::connect);
         } catch (java.net.BindException e) {
-            throw new EngineApi.RefusedException("failed to listen on port " + port + ": " + e.getMessage()
+            throw new DaemonClient.RequestException("failed to listen on port " + port + ": " + e.getMessage()
                     + "; choose another with --port, or omit it");
         }
     }

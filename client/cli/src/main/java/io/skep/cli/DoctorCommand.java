@@ -1,12 +1,16 @@
 package io.skep.cli;
 
-import io.skep.daemon.config.Arguments;
+import io.skep.cli.doctor.ConditionFindings;
+import io.skep.cli.doctor.Doctor;
+import io.skep.cli.doctor.DoctorFinding;
+import io.skep.cli.doctor.FirewallFindings;
 import io.skep.daemon.config.Configuration;
+import io.skep.daemon.config.DaemonArguments;
+import io.skep.daemon.config.HostEnvironment;
 import io.skep.daemon.config.LoadedConfiguration;
-import io.skep.daemon.config.Surroundings;
-import io.skep.engine.runtime.Host;
+import io.skep.engine.runtime.HostFeatures;
+import io.skep.linux.HostMachine;
 import io.skep.linux.LinuxClock;
-import io.skep.linux.Machine;
 import io.skep.linux.SearchPath;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,33 +35,33 @@ import picocli.CommandLine.Unmatched;
         customSynopsis = "skep doctor [SKEPD_OPTIONS]",
         mixinStandardHelpOptions = true)
 final class DoctorCommand implements Callable<Integer> {
-    private final Terminal terminal;
+    private final CommandContext terminal;
 
     @Unmatched
     private List<String> flags = new ArrayList<>();
 
-    DoctorCommand(Terminal terminal) {
+    DoctorCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() throws IOException {
         Configuration configuration = LoadedConfiguration.load(
-                        Arguments.parse(flags), Surroundings.ofThisProcess(false))
+                        DaemonArguments.parse(flags), HostEnvironment.ofThisProcess(false))
                 .configuration();
         Doctor doctor = new Doctor(
                 Path.of("/"), configuration, name -> SearchPath.find(name).isPresent());
-        List<Finding> findings = new ArrayList<>();
+        List<DoctorFinding> findings = new ArrayList<>();
         if (Files.exists(Path.of("/proc/self"))) {
-            if (configuration.engine().wanted()) {
+            if (configuration.engine().enabled()) {
                 findings.addAll(doctor.kernel());
                 findings.add(doctor.memory());
-                findings.addAll(doctor.programs());
-                findings.add(Doctor.init(Host.probe().init()));
+                findings.addAll(doctor.binaries());
+                findings.add(Doctor.init(HostFeatures.probe().init()));
                 findings.addAll(doctor.idleContainerd());
             }
-            findings.addAll(doctor.smallBoard(Machine.memoryBytes()));
-            findings.add(clock(LinuxClock.isSynchronised()));
+            findings.addAll(doctor.lowMemory(HostMachine.memoryBytes()));
+            findings.add(clock(LinuxClock.isSynchronized()));
             findings.addAll(doctor.ports());
             findings.addAll(FirewallFindings.of(configuration.hosts(), System.getenv("DOCKER_HOST")));
             findings.add(doctor.mtu());
@@ -69,31 +73,31 @@ final class DoctorCommand implements Callable<Integer> {
         return print(findings);
     }
 
-    private int print(List<Finding> findings) {
+    private int print(List<DoctorFinding> findings) {
         findings.forEach(terminal.out()::println);
-        return findings.stream().anyMatch(each -> each.level() == Finding.Level.FAIL)
+        return findings.stream().anyMatch(each -> each.level() == DoctorFinding.Level.FAIL)
                 ? CommandLine.ExitCode.SOFTWARE
                 : CommandLine.ExitCode.OK;
     }
 
-    static Finding clock(boolean synchronised) {
+    static DoctorFinding clock(boolean synchronised) {
         return synchronised
-                ? Finding.ok("time", "the clock is synchronized")
-                : Finding.warn(
+                ? DoctorFinding.ok("time", "the clock is synchronized")
+                : DoctorFinding.warn(
                         "time",
                         "the clock is not synchronized, and certificate validation depends on it",
                         "apt install systemd-timesyncd, then timedatectl set-ntp true");
     }
 
     /** The launcher looked for a JDK before this began, so there is one. */
-    private static Finding java() {
+    private static DoctorFinding java() {
         String what = Runtime.version() + " in " + System.getProperty("java.home");
         Path program = Path.of(System.getProperty("java.library.path", ""))
                 .toAbsolutePath()
                 .getParent();
         return program == null || Files.exists(program.resolve("aot.flags"))
-                ? Finding.ok("java", what)
-                : Finding.warn(
+                ? DoctorFinding.ok("java", what)
+                : DoctorFinding.warn(
                         "java",
                         what + ", without the AOT cache for faster startup",
                         "run bin/lib/train in Skep's installation directory");

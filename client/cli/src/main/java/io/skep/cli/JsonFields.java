@@ -6,20 +6,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the fields of a JSON response as printable text. */
-final class JsonFields {
+public final class JsonFields {
     private JsonFields() {}
 
-    static String text(Map<?, ?> object, String key) {
+    public static String text(Map<?, ?> object, String key) {
         return printable(object.get(key));
     }
 
-    static List<String> texts(Map<?, ?> object, String key) {
+    public static List<String> texts(Map<?, ?> object, String key) {
         return object.get(key) instanceof List<?> list
                 ? list.stream().map(JsonFields::printable).toList()
                 : List.of();
     }
 
-    static List<Map<?, ?>> objects(Map<?, ?> object, String key) {
+    public static List<Map<?, ?>> objects(Map<?, ?> object, String key) {
         return object.get(key) instanceof List<?> list
                 ? list.stream().<Map<?, ?>>map(element -> (Map<?, ?>) element).toList()
                 : List.of();

@@ -25,19 +25,19 @@ public final class Main implements Runnable {
     }
 
     public static void main(String[] arguments) {
-        System.exit(run(Terminal.system(), arguments));
+        System.exit(run(CommandContext.system(), arguments));
     }
 
-    static int run(Terminal terminal, String... arguments) {
+    public static int run(CommandContext terminal, String... arguments) {
         int code = commandLine(terminal).execute(arguments);
         terminal.out().flush();
         terminal.err().flush();
         return code;
     }
 
-    static CommandLine commandLine(Terminal raw) {
-        Terminal terminal = raw.escaping();
-        Failures failures = new Failures(raw.environment());
+    static CommandLine commandLine(CommandContext raw) {
+        CommandContext terminal = raw.escaping();
+        ErrorReporter failures = new ErrorReporter(raw.environment());
         return new CommandLine(new Main())
                 .addSubcommand(AccessCommand.commandLine(terminal))
                 .addSubcommand(CertsCommand.commandLine(terminal))
@@ -53,8 +53,8 @@ public final class Main implements Runnable {
                 .setOut(raw.out())
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
-                .setParameterExceptionHandler(failures::misused)
-                .setExecutionExceptionHandler(failures::failed);
+                .setParameterExceptionHandler(failures::reportUsageError)
+                .setExecutionExceptionHandler(failures::reportFailure);
     }
 
     /** A subcommand that bin/skep implements; it is registered here only for the help. */

@@ -1,5 +1,6 @@
 package io.skep.cli;
 
+import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ final class NetCommand implements Runnable {
 
     private NetCommand() {}
 
-    static CommandLine commandLine(Terminal terminal) {
+    static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new NetCommand())
                 .addSubcommand(new Check(terminal))
                 .addSubcommand(new RotateKeys());
@@ -48,10 +49,10 @@ final class NetCommand implements Runnable {
             },
             mixinStandardHelpOptions = true)
     private static final class Check implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Option(
                 names = "--wait",
@@ -60,7 +61,7 @@ final class NetCommand implements Runnable {
                 description = "Maximum time to wait for transient differences to clear (default: ${DEFAULT-VALUE})")
         private int waitSeconds;
 
-        Check(Terminal terminal) {
+        Check(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -82,7 +83,7 @@ final class NetCommand implements Runnable {
             mixinStandardHelpOptions = true)
     private static final class RotateKeys implements Callable<Integer> {
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Override
         public Integer call() throws IOException {
@@ -92,9 +93,9 @@ final class NetCommand implements Runnable {
     }
 
     /** Returns how the command ends. */
-    static int print(Map<?, ?> answer, PrintWriter out) {
-        List<Map<?, ?>> differences = JsonFields.objects(answer, "Differences");
-        List<Map<?, ?>> paths = JsonFields.objects(answer, "Paths");
+    static int print(Map<?, ?> response, PrintWriter out) {
+        List<Map<?, ?>> differences = JsonFields.objects(response, "Differences");
+        List<Map<?, ?>> paths = JsonFields.objects(response, "Paths");
         if (differences.isEmpty() && paths.isEmpty()) {
             out.println("No network problems found on this node.");
             return CommandLine.ExitCode.OK;

@@ -1,5 +1,6 @@
 package io.skep.cli;
 
+import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,7 @@ final class RegistryCommand implements Runnable {
 
     private RegistryCommand() {}
 
-    static CommandLine commandLine(Terminal terminal) {
+    static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new RegistryCommand())
                 .addSubcommand(new Up(terminal))
                 .addSubcommand(new Down(terminal))
@@ -48,10 +49,10 @@ final class RegistryCommand implements Runnable {
 
     @Command(name = "up", description = "Enable the registry, or change its settings.", mixinStandardHelpOptions = true)
     private static final class Up implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Option(
                 names = "--port",
@@ -73,7 +74,7 @@ final class RegistryCommand implements Runnable {
                 description = "Act as a pull-through cache for this registry, such as docker.io (repeatable)")
         private List<String> upstreams = new ArrayList<>();
 
-        private Up(Terminal terminal) {
+        private Up(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -99,15 +100,15 @@ final class RegistryCommand implements Runnable {
             description = "Disable the registry. Its images are kept unless you pass --all.",
             mixinStandardHelpOptions = true)
     private static final class Down implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Option(names = "--all", description = "Also remove all images")
         private boolean all;
 
-        private Down(Terminal terminal) {
+        private Down(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -124,12 +125,12 @@ final class RegistryCommand implements Runnable {
             description = "List images and the number of managers that store each.",
             mixinStandardHelpOptions = true)
     private static final class ListImages implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
-        private ListImages(Terminal terminal) {
+        private ListImages(CommandContext terminal) {
             this.terminal = terminal;
         }
 
@@ -169,15 +170,15 @@ final class RegistryCommand implements Runnable {
             description = "Remove images by tag (app:1), or by digest with all their tags (app@sha256:…).",
             mixinStandardHelpOptions = true)
     private static final class Remove implements Callable<Integer> {
-        private final Terminal terminal;
+        private final CommandContext terminal;
 
         @Mixin
-        private EngineApi engine = new EngineApi();
+        private DaemonClient engine = new DaemonClient();
 
         @Parameters(arity = "1..*", paramLabel = "IMAGE", description = "Image name, as shown by \"skep registry ls\"")
         private List<String> names = List.of();
 
-        private Remove(Terminal terminal) {
+        private Remove(CommandContext terminal) {
             this.terminal = terminal;
         }
 

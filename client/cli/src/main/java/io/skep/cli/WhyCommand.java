@@ -5,6 +5,7 @@ import static io.skep.cli.JsonFields.printable;
 import static io.skep.cli.JsonFields.text;
 import static io.skep.cli.JsonFields.texts;
 
+import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
@@ -26,10 +27,10 @@ import picocli.CommandLine.Parameters;
         },
         mixinStandardHelpOptions = true)
 final class WhyCommand implements Callable<Integer> {
-    private final Terminal terminal;
+    private final CommandContext terminal;
 
     @Mixin
-    private EngineApi engine = new EngineApi();
+    private DaemonClient engine = new DaemonClient();
 
     @Option(
             names = "--type",
@@ -41,24 +42,25 @@ final class WhyCommand implements Callable<Integer> {
     @Parameters(paramLabel = "NAME", description = "Name or ID of a service, task (such as web.2) or node")
     private String name = "";
 
-    WhyCommand(Terminal terminal) {
+    WhyCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> answer = engine.get("/skep/why/" + encoded(name) + (type.isEmpty() ? "" : "?type=" + encoded(type)));
-        print(answer, terminal.out());
+        Map<?, ?> response =
+                engine.get("/skep/why/" + urlEncode(name) + (type.isEmpty() ? "" : "?type=" + urlEncode(type)));
+        print(response, terminal.out());
         return 0;
     }
 
-    static String encoded(String text) {
+    static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
-    static void print(Map<?, ?> answer, PrintWriter out) {
-        out.println(text(answer, "Name") + ": " + text(answer, "Summary"));
-        for (Map<?, ?> finding : objects(answer, "Findings")) {
+    static void print(Map<?, ?> response, PrintWriter out) {
+        out.println(text(response, "Name") + ": " + text(response, "Summary"));
+        for (Map<?, ?> finding : objects(response, "Findings")) {
             out.println();
             out.println(names(finding, "Subjects") + ": " + text(finding, "Text"));
             List<Map<?, ?>> nodes = objects(finding, "Nodes");

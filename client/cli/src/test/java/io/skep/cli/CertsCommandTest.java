@@ -44,7 +44,7 @@ class CertsCommandTest {
     private int skep(String... arguments) {
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
-        Terminal terminal = new Terminal(
+        CommandContext terminal = new CommandContext(
                 new PrintWriter(out), new PrintWriter(err), environment, InstantSource.fixed(now), question -> {
                     String answer = answers.poll();
                     if (answer == null) {
@@ -62,7 +62,7 @@ class CertsCommandTest {
     }
 
     @Test
-    void theWholeWayFromNothingToAFleet() throws Exception {
+    void createsCaAndFleet() throws Exception {
         Path hosts =
                 Files.writeString(temporary.resolve("hosts"), "# boards\npi-1 10.0.0.11\npi-2 10.0.0.12 pi-2.lan\n");
 
@@ -94,7 +94,7 @@ class CertsCommandTest {
     }
 
     @Test
-    void whatEndsSoonIsRenewed() throws Exception {
+    void renewsExpiringCertificates() throws Exception {
         certs("init");
         certs("server", "nas", "--address", "10.0.0.9", "--days", "40");
         certs("client", "alice");
@@ -118,7 +118,7 @@ class CertsCommandTest {
     }
 
     @Test
-    void thePassphraseComesFromFileEnvironmentOrAPerson() throws Exception {
+    void readsPassphraseFromFileEnvironmentOrPrompt() throws Exception {
         answers.addAll(List.of("secret", "secret"));
         assertThat(certs("init", "--passphrase")).isZero();
         assertThat(out.toString()).contains("encrypted with your passphrase");
@@ -140,14 +140,14 @@ class CertsCommandTest {
     }
 
     @Test
-    void whereNobodySitsTheOtherWaysAreNamed() {
-        assertThatThrownBy(() -> Terminal.system().secrets().ask("Passphrase"))
+    void suggestsAlternativesWithoutTerminal() {
+        assertThatThrownBy(() -> CommandContext.system().secrets().prompt("Passphrase"))
                 .isInstanceOf(CredentialException.class)
                 .hasMessageContaining("use --passphrase-file FILE or set SKEP_CA_PASSPHRASE");
     }
 
     @Test
-    void aMistypedPassphraseMakesNothing() {
+    void mismatchedPassphrasesCreateNothing() {
         answers.addAll(List.of("secret", "secrte"));
 
         assertFails(certs("init", "--passphrase"), "the passphrases do not match");
@@ -155,7 +155,7 @@ class CertsCommandTest {
     }
 
     @Test
-    void failuresAreOneLineAndSayTheWayOut() {
+    void errorsAreOneLineWithAFix() {
         assertFails(certs("show"), "create one with \"skep certs init\"");
         certs("init");
         assertFails(certs("init"), "ca.pem already exists");
@@ -174,7 +174,7 @@ class CertsCommandTest {
     }
 
     @Test
-    void exitCodesTellMisuseFromFailure() {
+    void exitCodesDistinguishUsageErrors() {
         assertThat(certs("init")).isEqualTo(0);
         assertThat(certs("init")).isEqualTo(1);
         assertThat(certs("init", "--nonsense")).isEqualTo(2);

@@ -19,7 +19,7 @@ class ConfigCommandTest {
     private Path folder;
 
     @Test
-    void explainTellsEachValueAndItsSource() throws Exception {
+    void explainPrintsValuesAndSources() throws Exception {
         Path file = Files.writeString(folder.resolve("daemon.json"), "{\"hosts\": [\"fd://\"], \"debug\": true}");
         assertThat(skep("config", "explain", "--config-file", file.toString(), "-H", "fd://", "--label=a=b"))
                 .isZero();
@@ -32,7 +32,7 @@ class ConfigCommandTest {
     }
 
     @Test
-    void mistakesAreOneLine() throws Exception {
+    void errorsAreOneLine() throws Exception {
         Path file = Files.writeString(folder.resolve("daemon.json"), "{\"userns-remap\": \"default\"}");
         assertThat(skep("config", "explain", "--config-file=" + file)).isEqualTo(1);
         assertThat(err.toString())
@@ -44,7 +44,7 @@ class ConfigCommandTest {
     }
 
     private int skep(String... arguments) {
-        Terminal terminal = new Terminal(
+        CommandContext terminal = new CommandContext(
                 new PrintWriter(out), new PrintWriter(err), Map.of(), InstantSource.system(), _ -> new char[0]);
         return Main.run(terminal, arguments);
     }

@@ -2,6 +2,7 @@ package io.skep.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -15,7 +16,7 @@ class ErrorReporterTest {
     @Test
     void removesRpcPrefix() {
         Exception failure =
-                new EngineApi.RefusedException("rpc error: code = InvalidArgument desc = invalid role \"boss\"");
+                new DaemonClient.RequestException("rpc error: code = InvalidArgument desc = invalid role \"boss\"");
 
         assertThat(errorOutput(failure, Map.of())).isEqualTo("skep: invalid role \"boss\"\n");
     }
@@ -25,7 +26,7 @@ class ErrorReporterTest {
         assertThat(errorOutput(new IOException(new IOException("disk full")), Map.of()))
                 .isEqualTo("skep: disk full\n");
         assertThat(errorOutput(
-                        new EngineApi.RefusedException(
+                        new DaemonClient.RequestException(
                                 "failed to push: java.lang.NullPointerException\n\tat io.skep.Push.run(Push.java:7)"),
                         Map.of()))
                 .isEqualTo("skep: failed to push: internal error\n");
@@ -43,7 +44,7 @@ class ErrorReporterTest {
 
     private static String errorOutput(Exception failure, Map<String, String> environment) {
         StringWriter err = new StringWriter();
-        Terminal terminal = new Terminal(
+        CommandContext terminal = new CommandContext(
                 new PrintWriter(new StringWriter()),
                 new PrintWriter(err),
                 environment,

@@ -12,7 +12,7 @@ class NetCommandTest {
     private final StringWriter out = new StringWriter();
 
     @Test
-    void differencesAreNamedWithTheWayOut() {
+    void printsDifferencesWithFixes() {
         Map<String, String> difference = Map.of("Where", "network größe", "What", "it is gone", "WayOut", "make it");
         assertThat(NetCommand.print(Map.of("Differences", List.of(difference)), new PrintWriter(out, true)))
                 .isEqualTo(1);
@@ -20,7 +20,7 @@ class NetCommandTest {
     }
 
     @Test
-    void withoutAnyItEndsWell() {
+    void succeedsWithoutDifferences() {
         assertThat(NetCommand.print(Map.of("Differences", List.of()), new PrintWriter(out, true)))
                 .isZero();
     }

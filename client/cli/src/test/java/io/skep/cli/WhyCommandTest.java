@@ -20,7 +20,7 @@ class WhyCommandTest {
     private Path folder;
 
     @Test
-    void anAnswerReadsAsText() throws Exception {
+    void printsResponseAsText() throws Exception {
         String answer = """
                 {"Name": "web", "Summary": "1 of 12 tasks run", "Findings": [{"Subjects": ["web.1", "web.2"], "More": 9,
                  "Text": "no node \\u001b[31mcan\\n take it", "Nodes": [
@@ -44,9 +44,9 @@ class WhyCommandTest {
     }
 
     @Test
-    void anEngineThatIsNotThereIsSaidInTheWordsOfDocker() {
+    void reportsUnreachableDaemonWithDockerMessage() {
         Path nobody = folder.resolve("no.sock");
-        Terminal terminal = new Terminal(
+        CommandContext terminal = new CommandContext(
                 new PrintWriter(out), new PrintWriter(err), Map.of(), InstantSource.system(), _ -> new char[0]);
 
         assertThat(Main.run(terminal, "why", "-H", "unix://" + nobody, "web")).isEqualTo(1);

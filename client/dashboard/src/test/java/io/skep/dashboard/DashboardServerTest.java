@@ -49,7 +49,7 @@ class DashboardServerTest {
     DashboardServerTest() throws IOException {
         engine = new FakeEngine();
         server = DashboardServer.start(0, engine);
-        address = URI.create(server.newAddress());
+        address = URI.create(server.newLoginUrl());
         host = "127.0.0.1:" + address.getPort();
     }
 
@@ -94,7 +94,7 @@ class DashboardServerTest {
     }
 
     @Test
-    void whoHasTheAddressGetsThePage() throws IOException {
+    void loginUrlServesDashboard() throws IOException {
         assertThat(ask("GET " + folder + " HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
                 .startsWith("HTTP/1.1 200 OK")
                 .contains("content-security-policy: default-src 'none'; script-src 'self'")
@@ -104,18 +104,18 @@ class DashboardServerTest {
     }
 
     @Test
-    void anAddressWorksOnceAndTheNextOneTakesItsPlace() throws IOException {
+    void loginUrlIsSingleUseAndReplacedByNext() throws IOException {
         assertThat(ask("GET " + address.getPath() + " HTTP/1.1", "Host: " + host))
                 .startsWith("HTTP/1.1 403")
                 .contains("has already been used");
-        String second = URI.create(server.newAddress()).getPath();
-        String third = URI.create(server.newAddress()).getPath();
+        String second = URI.create(server.newLoginUrl()).getPath();
+        String third = URI.create(server.newLoginUrl()).getPath();
         assertThat(ask("GET " + second + " HTTP/1.1", "Host: " + host)).startsWith("HTTP/1.1 403");
         assertThat(ask("GET " + third + " HTTP/1.1", "Host: " + host)).startsWith("HTTP/1.1 200");
     }
 
     @Test
-    void allOthersGetNothing() throws IOException {
+    void deniesUnauthenticatedRequests() throws IOException {
         String name = "Host: " + host;
         String session = "Cookie: " + cookie;
         for (String path : List.of(folder, folder + "api/v1.44/services")) {
@@ -149,27 +149,27 @@ class DashboardServerTest {
     }
 
     @Test
-    void theUsualPortIsNotInTheNameOfTheHost() {
-        Guard guard = new Guard(80);
+    void hostHeaderOmitsPort80() {
+        BrowserAuthenticator guard = new BrowserAuthenticator(80);
         DefaultFullHttpRequest request =
-                new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, guard.newEntrance());
+                new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, guard.newLoginPath());
         request.headers().set("Host", "127.0.0.1");
-        Guard.Session session = (Guard.Session) guard.judge(request);
+        BrowserAuthenticator.Session session = (BrowserAuthenticator.Session) guard.authenticate(request);
 
         DefaultFullHttpRequest change = new DefaultFullHttpRequest(
-                HttpVersion.HTTP_1_1, HttpMethod.POST, session.folder() + "api/v1.44/services/create");
+                HttpVersion.HTTP_1_1, HttpMethod.POST, session.basePath() + "api/v1.44/services/create");
         change.headers()
                 .set("Host", "127.0.0.1")
                 .set("Origin", "http://127.0.0.1")
                 .set("Cookie", session.cookie().replaceFirst(";.*", ""));
-        assertThat(guard.judge(change)).isEqualTo(new Guard.Api("/v1.44/services/create"));
+        assertThat(guard.authenticate(change)).isEqualTo(new BrowserAuthenticator.Api("/v1.44/services/create"));
         change.headers().set("Origin", "http://127.0.0.1:8080");
-        assertThat(guard.judge(change)).isInstanceOf(Guard.Nothing.class);
+        assertThat(guard.authenticate(change)).isInstanceOf(BrowserAuthenticator.Denied.class);
     }
 
     @Test
-    void onlyTheApiIsPassedOnAndWithoutTheSession() throws Exception {
-        engine.answers((head, from, to) -> FakeEngine.say(to, "409 Conflict", "{\"message\":\"<b>no</b>\"}"));
+    void proxiesOnlyApiAndStripsSession() throws Exception {
+        engine.respondWith((head, from, to) -> FakeEngine.respond(to, "409 Conflict", "{\"message\":\"<b>no</b>\"}"));
 
         String answer = ask(
                 "POST " + folder + "api/v1.44/services/web/update?version=7 HTTP/1.1",
@@ -198,7 +198,7 @@ class DashboardServerTest {
     }
 
     @Test
-    void questionsShareConnectionsAndChangesDoNot() throws Exception {
+    void reusesConnectionsOnlyForReads() throws Exception {
         String list = "GET " + folder + "api/v1.44/nodes HTTP/1.1";
         ask(list, "Host: " + host, "Cookie: " + cookie);
         ask(list, "Host: " + host, "Cookie: " + cookie);
@@ -212,8 +212,8 @@ class DashboardServerTest {
     }
 
     @Test
-    void aStreamComesAsItIsToldAndEndsWithTheBrowser() throws Exception {
-        engine.answers((head, from, to) -> {
+    void streamsResponseUntilBrowserDisconnects() throws Exception {
+        engine.respondWith((head, from, to) -> {
             to.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\none\n\r\n"
                     .getBytes(StandardCharsets.UTF_8));
             if (from.read() < 0) {
@@ -235,8 +235,8 @@ class DashboardServerTest {
     }
 
     @Test
-    void anEngineThatIsNotThereIsToldInItsWords() throws Exception {
-        engine.answers((head, from, to) -> {
+    void reportsUnreachableDaemon() throws Exception {
+        engine.respondWith((head, from, to) -> {
             throw new IOException("down");
         });
         assertThat(ask("GET " + folder + "api/v1.44/nodes HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
@@ -246,7 +246,7 @@ class DashboardServerTest {
 
     @Test
     void removesRpcPrefixesAndJavaTextFromErrors() throws Exception {
-        engine.answers((head, from, to) -> FakeEngine.say(
+        engine.respondWith((head, from, to) -> FakeEngine.respond(
                 to,
                 "500 Internal Server Error",
                 "{\"message\":\"rpc error: code = Unknown desc = java.io.IOException: disk full"
@@ -256,14 +256,14 @@ class DashboardServerTest {
                 .startsWith("HTTP/1.1 500")
                 .contains("application/json", "sandbox")
                 .endsWith("\r\n\r\n{\"message\":\"disk full\"}");
-        Heard heard = new Heard();
+        TerminalOutput heard = new TerminalOutput();
         terminal("exec/7/start", heard);
         heard.awaits("<4000 {\"message\":\"disk full\"}>");
     }
 
     @Test
     void aTerminalIsAWebSocket() throws Exception {
-        engine.answers((head, from, to) -> {
+        engine.respondWith((head, from, to) -> {
             to.write("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n$ "
                     .getBytes(StandardCharsets.UTF_8));
             for (int typed = from.read(); typed != '.'; typed = from.read()) {
@@ -271,7 +271,7 @@ class DashboardServerTest {
             }
             throw new IOException("exit");
         });
-        Heard heard = new Heard();
+        TerminalOutput heard = new TerminalOutput();
         WebSocket terminal = terminal("exec/7/start", heard);
         terminal.sendBinary(ByteBuffer.wrap("ls".getBytes(StandardCharsets.UTF_8)), true)
                 .join();
@@ -285,9 +285,10 @@ class DashboardServerTest {
     }
 
     @Test
-    void aTerminalThatIsRefusedSaysWhy() throws Exception {
-        engine.answers((head, from, to) -> FakeEngine.say(to, "404 Not Found", "{\"message\":\"No such exec\"}"));
-        Heard heard = new Heard();
+    void rejectedTerminalReportsReason() throws Exception {
+        engine.respondWith(
+                (head, from, to) -> FakeEngine.respond(to, "404 Not Found", "{\"message\":\"No such exec\"}"));
+        TerminalOutput heard = new TerminalOutput();
         terminal("exec/7/start", heard);
         heard.awaits("<4000 {\"message\":\"No such exec\"}>");
     }
@@ -299,7 +300,7 @@ class DashboardServerTest {
             Path threads = folder.resolve("threads-" + wanted + i);
             ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
                     .dumpThreads(threads.toString(), HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
-            if (Files.readString(threads).contains(BrowserFrames.class.getSimpleName() + ".type") == wanted
+            if (Files.readString(threads).contains(TerminalWebSocket.class.getSimpleName() + ".type") == wanted
                     || never.await(50, TimeUnit.MILLISECONDS)) {
                 return;
             }
@@ -308,15 +309,15 @@ class DashboardServerTest {
     }
 
     @Test
-    void whoTypedBeforeATerminalIsRefusedWaitsNoLonger(@TempDir Path temporary) throws Exception {
+    void rejectedTerminalUnblocksPendingInput(@TempDir Path temporary) throws Exception {
         CountDownLatch typed = new CountDownLatch(1);
-        engine.answers((head, from, to) -> {
+        engine.respondWith((head, from, to) -> {
             try {
                 typed.await();
             } catch (InterruptedException e) {
                 throw new IOException(e);
             }
-            FakeEngine.say(to, "404 Not Found", "{}");
+            FakeEngine.respond(to, "404 Not Found", "{}");
         });
         try (Socket browser = new Socket(InetAddress.getLoopbackAddress(), address.getPort())) {
             browser.getOutputStream()
@@ -343,7 +344,7 @@ class DashboardServerTest {
         awaitTyping(false, temporary);
     }
 
-    private WebSocket terminal(String path, Heard heard) {
+    private WebSocket terminal(String path, TerminalOutput heard) {
         return HttpClient.newHttpClient()
                 .newWebSocketBuilder()
                 .header("Cookie", cookie)
@@ -353,7 +354,7 @@ class DashboardServerTest {
     }
 
     /** Records terminal output, followed by the close status in angle brackets. */
-    private static final class Heard implements WebSocket.Listener {
+    private static final class TerminalOutput implements WebSocket.Listener {
         private final BlockingQueue<String> parts = new LinkedBlockingQueue<>();
         private String text = "";
 
@@ -381,12 +382,12 @@ class DashboardServerTest {
 
     /** Nothing on the page is from elsewhere, and nothing that it names is missing. */
     @Test
-    void thePageHasAllItsFiles() throws Exception {
+    void servesAllReferencedFiles() throws Exception {
         Pattern names = Pattern.compile("(?:from |import |import\\(|src=|href=)[\"']([^\"'#]+)[\"']");
         Path page = Path.of(DashboardServer.class.getResource("page").toURI());
         try (Stream<Path> files = Files.list(page)) {
             for (Path file : files.toList()) {
-                assertThat(PageFiles.find(file.getFileName().toString()))
+                assertThat(StaticFiles.find(file.getFileName().toString()))
                         .as(file.toString())
                         .isNotNull();
                 Matcher named = names.matcher(Files.readString(file));

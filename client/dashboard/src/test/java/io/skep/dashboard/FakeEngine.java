@@ -15,17 +15,17 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A fake daemon that sends scripted responses and counts its connections. */
-final class FakeEngine implements EngineLine.Dialer, AutoCloseable {
+final class FakeEngine implements EngineConnection.Dialer, AutoCloseable {
     /** Responds to one request, and may go on using the connection. */
     @FunctionalInterface
     interface Script {
-        void answer(String head, InputStream from, OutputStream to) throws IOException;
+        void respond(String head, InputStream from, OutputStream to) throws IOException;
     }
 
     final BlockingQueue<String> heads = new LinkedBlockingQueue<>();
     final BlockingQueue<String> ended = new LinkedBlockingQueue<>();
     private final ServerSocket listener;
-    private volatile Script script = (head, from, to) -> say(to, "200 OK", "{}");
+    private volatile Script script = (head, from, to) -> respond(to, "200 OK", "{}");
     final AtomicInteger lines = new AtomicInteger();
 
     FakeEngine() throws IOException {
@@ -42,11 +42,11 @@ final class FakeEngine implements EngineLine.Dialer, AutoCloseable {
         });
     }
 
-    void answers(Script script) {
+    void respondWith(Script script) {
         this.script = script;
     }
 
-    static void say(OutputStream to, String status, String json) throws IOException {
+    static void respond(OutputStream to, String status, String json) throws IOException {
         to.write(("HTTP/1.1 " + status + "\r\nContent-Type: application/json\r\nContent-Length: " + json.length()
                         + "\r\n\r\n" + json)
                 .getBytes(StandardCharsets.UTF_8));
@@ -58,7 +58,7 @@ final class FakeEngine implements EngineLine.Dialer, AutoCloseable {
             while (true) {
                 String head = head(from);
                 heads.add(head);
-                script.answer(head, from, line.getOutputStream());
+                script.respond(head, from, line.getOutputStream());
             }
         } catch (IOException e) {
             ended.add(String.valueOf(e.getMessage()));
@@ -86,12 +86,12 @@ final class FakeEngine implements EngineLine.Dialer, AutoCloseable {
     }
 
     @Override
-    public EngineLine dial() throws IOException {
+    public EngineConnection dial() throws IOException {
         lines.incrementAndGet();
         Socket socket = new Socket(listener.getInetAddress(), listener.getLocalPort());
         InputStream input = socket.getInputStream();
         OutputStream output = socket.getOutputStream();
-        return new EngineLine() {
+        return new EngineConnection() {
             @Override
             public InputStream input() {
                 return input;
@@ -108,7 +108,7 @@ final class FakeEngine implements EngineLine.Dialer, AutoCloseable {
             }
 
             @Override
-            public String complaint() {
+            public String errorOutput() {
                 return "no engine there";
             }
 

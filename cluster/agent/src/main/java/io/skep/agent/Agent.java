@@ -4,10 +4,16 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.skep.agent.ca.CertificateRenewer;
+import io.skep.agent.ca.LiveCredentials;
+import io.skep.agent.task.TaskRunner;
+import io.skep.agent.transport.KnownManagers;
+import io.skep.agent.transport.LocalManager;
+import io.skep.agent.transport.ManagerChannels;
 import io.skep.certs.CredentialException;
-import io.skep.certs.NodeCredentials;
-import io.skep.certs.PeerClock;
-import io.skep.certs.TrustRoot;
+import io.skep.certs.swarm.NodeCredentials;
+import io.skep.certs.swarm.PeerClock;
+import io.skep.certs.swarm.TrustRoot;
 import io.skep.wire.IssuanceStatus;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeRole;
@@ -42,7 +48,7 @@ public final class Agent implements AutoCloseable {
     private final AgentListener listener;
     private final InstantSource clock;
     private final PeerClock managerClock;
-    private final CertificateRenewal renewal;
+    private final CertificateRenewer renewal;
     private final ScheduledThreadPoolExecutor serial;
     private final AgentCore core;
     private final Thread renewals;
@@ -59,7 +65,7 @@ public final class Agent implements AutoCloseable {
             String version,
             LiveCredentials credentials,
             KnownManagers managers,
-            OwnManager ownManager,
+            LocalManager ownManager,
             Supplier<NodeDescription> description,
             TaskRunner runner,
             AgentListener listener,
@@ -69,9 +75,9 @@ public final class Agent implements AutoCloseable {
         this.description = description;
         this.listener = listener;
         this.clock = clock;
-        ManagerChannels channels = new ManagerChannels(version, runner.unavailable(), clock);
+        ManagerChannels channels = new ManagerChannels(version, runner.unavailableReason(), clock);
         managerClock = channels.managerClock();
-        renewal = new CertificateRenewal(credentials, managers, channels, clock, random);
+        renewal = new CertificateRenewer(credentials, managers, channels, clock, random);
         serial = new ScheduledThreadPoolExecutor(
                 1, Thread.ofVirtual().name("agent").factory());
         serial.setRemoveOnCancelPolicy(true);
@@ -80,8 +86,9 @@ public final class Agent implements AutoCloseable {
                 ownManager,
                 this::describe,
                 runner,
-                new FromCore(),
-                new AgentPorts(serial, Deadline.getSystemTicker(), random, channels.transport(credentials.tls())));
+                new CoreListener(),
+                new AgentEnvironment(
+                        serial, Deadline.getSystemTicker(), random, channels.transport(credentials.tls())));
         credentials.watch(changed -> core.renewSession());
         core.start();
         var _ = serial.scheduleWithFixedDelay(
@@ -130,8 +137,8 @@ public final class Agent implements AutoCloseable {
     }
 
     /** Signals that a manager is reachable again, in case renewal of an expired certificate is waiting for one. */
-    public void managerAnswers() {
-        renewal.managerAnswers();
+    public void onManagerReachable() {
+        renewal.onManagerReachable();
     }
 
     /** Connects again without a delay, because this node or a manager has a new address. */
@@ -168,42 +175,42 @@ public final class Agent implements AutoCloseable {
     }
 
     /** Applies role, certificate and root CA changes from the session, then forwards each event to the owner. */
-    private final class FromCore implements AgentListener {
+    private final class CoreListener implements AgentListener {
         @Override
-        public void registered() {
-            listener.registered();
+        public void onRegistered() {
+            listener.onRegistered();
         }
 
         @Override
-        public void message(SessionMessage message) {
+        public void onSessionMessage(SessionMessage message) {
             if (message.hasNode()) {
                 NodeRole role = message.getNode().getRole();
                 // Until the observed role matches the desired role, a renewal would return the old role.
                 if (role == message.getNode().getSpec().getDesiredRole()) {
-                    renewal.expect(role);
+                    renewal.expectRole(role);
                 }
                 if (message.getNode().getCertificate().getStatus().getState() == IssuanceStatus.State.ROTATE) {
-                    renewal.force();
+                    renewal.forceRenewal();
                 }
             }
             updateRoot(message.getRootCA());
-            listener.message(message);
+            listener.onSessionMessage(message);
         }
 
         @Override
-        public void called(String callId, Channel manager) {
-            listener.called(callId, manager);
+        public void onNodeCall(String callId, Channel manager) {
+            listener.onNodeCall(callId, manager);
         }
 
         @Override
-        public void disconnected(boolean registered, Status status) {
+        public void onDisconnected(boolean registered, Status status) {
             if (status.getCode() == Status.Code.PERMISSION_DENIED) {
-                renewal.managerAnswers();
+                renewal.onManagerReachable();
                 if (String.valueOf(status.getDescription()).contains("has expired and must be renewed")) {
-                    renewal.rejectedAsExpired();
+                    renewal.onRejectedAsExpired();
                 }
             }
-            listener.disconnected(registered, status);
+            listener.onDisconnected(registered, status);
         }
     }
 }

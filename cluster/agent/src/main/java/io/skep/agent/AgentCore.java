@@ -1,6 +1,14 @@
 package io.skep.agent;
 
 import io.grpc.Status;
+import io.skep.agent.exec.ClusterNetworkConfig;
+import io.skep.agent.session.AgentSession;
+import io.skep.agent.session.AssignmentTracker;
+import io.skep.agent.session.StatusQueue;
+import io.skep.agent.task.TaskRunner;
+import io.skep.agent.transport.KnownManagers;
+import io.skep.agent.transport.LocalManager;
+import io.skep.agent.transport.ManagerTransport;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.Peer;
@@ -21,10 +29,10 @@ import org.slf4j.LoggerFactory;
  * The agent without certificate handling. Keeps a session with one manager at a time, passes assignments to the
  * {@link TaskRunner} and reports task statuses. Works with both Skep and Docker managers.
  *
- * <p>Everything runs as non-blocking steps on the serial executor of its {@link AgentPorts}; a response or an expired
- * timer is a new step. Time, randomness and the network come only from that environment, so the agent is deterministic:
- * a simulation runs thousands of agents on one thread under virtual time, and a process can run as many on real
- * connections. The public methods are thread-safe, because they only submit a step.
+ * <p>Everything runs as non-blocking steps on the serial executor of its {@link AgentEnvironment}; a response or an
+ * expired timer is a new step. Time, randomness and the network come only from that environment, so the agent is
+ * deterministic: a simulation runs thousands of agents on one thread under virtual time, and a process can run as many
+ * on real connections. The public methods are thread-safe, because they only submit a step.
  *
  * <p>There is at most one session and at most one scheduled reconnect.
  */
@@ -32,18 +40,18 @@ public final class AgentCore {
     private static final Logger LOG = LoggerFactory.getLogger(AgentCore.class);
 
     private final KnownManagers managers;
-    private final OwnManager ownManager;
+    private final LocalManager localManager;
     private final Supplier<NodeDescription> description;
     private final TaskRunner runner;
     private final AgentListener listener;
-    private final AgentPorts ports;
+    private final AgentEnvironment environment;
     private final StatusQueue statuses = new StatusQueue();
-    private final Assignments assignments;
+    private final AssignmentTracker assignments;
     private final Backoff backoff;
 
     private boolean started;
     private boolean stopped;
-    private @Nullable OneSession session;
+    private @Nullable ActiveSession session;
     private @Nullable Future<?> reconnect;
     private String sessionId = "";
     private boolean preferredFailed;
@@ -57,27 +65,27 @@ public final class AgentCore {
      */
     public AgentCore(
             KnownManagers managers,
-            OwnManager ownManager,
+            LocalManager ownManager,
             Supplier<NodeDescription> description,
             TaskRunner runner,
             AgentListener listener,
-            AgentPorts ports) {
+            AgentEnvironment ports) {
         this.managers = managers;
-        this.ownManager = ownManager;
+        this.localManager = ownManager;
         this.description = description;
         this.runner = runner;
         this.listener = listener;
-        this.ports = ports;
+        this.environment = ports;
         this.backoff = new Backoff(ports.random());
-        this.assignments = new Assignments(runner, this::report, statuses);
+        this.assignments = new AssignmentTracker(runner, this::report, statuses);
     }
 
     /** Resumes stored tasks and opens the first session. Later calls do nothing. */
     public void start() {
-        give(() -> {
+        submit(() -> {
             if (!started && !stopped) {
                 started = true;
-                runner.start(ports.serial());
+                runner.start(environment.serial());
                 connect();
             }
         });
@@ -85,20 +93,20 @@ public final class AgentCore {
 
     /** Closes the session, so that a new one opens immediately with the current description and credentials. */
     public void renewSession() {
-        give(() -> {
+        submit(() -> {
             if (session != null) {
-                session.inner.end();
+                session.inner.close();
             }
         });
     }
 
     /** Connects again without a delay, because this node or a manager has a new address. */
     public void reconnect() {
-        give(() -> {
+        submit(() -> {
             backoff.reset();
             preferredFailed = false;
             if (session != null) {
-                session.inner.end();
+                session.inner.close();
             } else if (reconnect != null && reconnect.cancel(false)) {
                 connect();
             }
@@ -107,7 +115,7 @@ public final class AgentCore {
 
     /** Sends the description of the node to the manager if it has changed. */
     public void refreshDescription() {
-        give(() -> {
+        submit(() -> {
             if (session != null) {
                 session.refresh();
             }
@@ -121,14 +129,14 @@ public final class AgentCore {
      */
     public CompletableFuture<Void> stop() {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        boolean taken = give(() -> {
+        boolean taken = submit(() -> {
             stopped = true;
             if (reconnect != null) {
                 reconnect.cancel(false);
                 reconnect = null;
             }
             if (session != null) {
-                session.inner.end();
+                session.inner.close();
             }
             done.complete(null);
         });
@@ -139,9 +147,9 @@ public final class AgentCore {
     }
 
     /** Submits a step; returns false if the executor has shut down. */
-    private boolean give(Runnable step) {
+    private boolean submit(Runnable step) {
         try {
-            ports.serial().execute(step);
+            environment.serial().execute(step);
             return true;
         } catch (RejectedExecutionException e) {
             return false;
@@ -149,47 +157,47 @@ public final class AgentCore {
     }
 
     private void report(String taskId, TaskStatus status) {
-        give(() -> {
+        submit(() -> {
             if (statuses.offer(taskId, status) && session != null) {
-                session.inner.statusesWait();
+                session.inner.flushStatuses();
             }
         });
     }
 
     private void connect() {
         reconnect = null;
-        Peer own = ownManager.peer();
+        Peer own = localManager.peer();
         boolean toPreferred = own != null && !preferredFailed;
         if (own != null && preferredFailed) {
-            managers.hearOf(ownManager.others());
+            managers.addCandidates(localManager.otherManagers());
         }
         Peer manager = toPreferred ? own : managers.pick();
         if (manager == null) {
-            ended(
+            onSessionEnded(
                     null,
                     toPreferred,
-                    new Session.End(false, Status.UNAVAILABLE.withDescription("no known manager address")));
+                    new AgentSession.Outcome(false, Status.UNAVAILABLE.withDescription("no known manager address")));
             return;
         }
         ManagerTransport.Connection connection;
         try {
-            connection = ports.transport().open(manager.getAddr());
+            connection = environment.transport().open(manager.getAddr());
         } catch (IOException e) {
-            ended(
+            onSessionEnded(
                     manager,
                     toPreferred,
-                    new Session.End(
+                    new AgentSession.Outcome(
                             false,
                             Status.UNAVAILABLE.withDescription(e.getMessage()).withCause(e)));
             return;
         }
-        OneSession next = new OneSession(manager, toPreferred, connection, description.get());
+        ActiveSession next = new ActiveSession(manager, toPreferred, connection, description.get());
         session = next;
         next.inner.open(next.described, sessionId);
     }
 
     /** Schedules the next session after one closed or failed to open. */
-    private void ended(@Nullable Peer manager, boolean toPreferred, Session.End end) {
+    private void onSessionEnded(@Nullable Peer manager, boolean toPreferred, AgentSession.Outcome end) {
         if (manager != null) {
             managers.observe(manager, end.status().isOk() ? KnownManagers.WEIGHT_GOOD : KnownManagers.WEIGHT_BAD);
         }
@@ -215,10 +223,10 @@ public final class AgentCore {
                     "agent: session ended manager.addr={}: {}",
                     manager == null ? "(none)" : manager.getAddr(),
                     end.status().getDescription());
-            listener.disconnected(end.registered(), end.status());
+            listener.onDisconnected(end.registered(), end.status());
             delay = backoff.next();
         }
-        reconnect = ports.serial().schedule(this::connect, delay.toNanos(), TimeUnit.NANOSECONDS);
+        reconnect = environment.serial().schedule(this::connect, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /** Returns whether the manager no longer knows the session ID. */
@@ -227,28 +235,34 @@ public final class AgentCore {
     }
 
     /** The current session, its connection and its event handlers. */
-    private final class OneSession implements Session.Listener {
+    private final class ActiveSession implements AgentSession.Listener {
         private final Peer manager;
         private final boolean toPreferred;
         private final ManagerTransport.Connection connection;
-        private final Session inner;
+        private final AgentSession inner;
         private NodeDescription described;
         private boolean mayDescribe;
 
-        OneSession(
+        ActiveSession(
                 Peer manager, boolean toPreferred, ManagerTransport.Connection connection, NodeDescription described) {
             this.manager = manager;
             this.toPreferred = toPreferred;
             this.connection = connection;
             this.described = described;
-            this.inner = new Session(
-                    connection.channel(), runner, assignments, statuses, ports.serial(), ports.ticker(), this);
+            this.inner = new AgentSession(
+                    connection.channel(),
+                    runner,
+                    assignments,
+                    statuses,
+                    environment.serial(),
+                    environment.ticker(),
+                    this);
         }
 
         void refresh() {
             NodeDescription current = description.get();
             if (!withoutHostState(current).equals(withoutHostState(described))) {
-                inner.end();
+                inner.close();
             } else if (mayDescribe && !current.equals(described)) {
                 // Conditions come and go, and a new session would end the log streams and execs of this one.
                 mayDescribe = false;
@@ -261,44 +275,44 @@ public final class AgentCore {
         }
 
         @Override
-        public void described(NodeDescription sent, Status status) {
+        public void onDescriptionUpdated(NodeDescription sent, Status status) {
             mayDescribe = true;
             if (status.isOk()) {
                 described = sent;
                 refresh();
             } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-                inner.end();
+                inner.close();
             }
         }
 
         @Override
-        public void registered(String id) {
+        public void onRegistered(String id) {
             sessionId = id;
             backoff.reset();
-            listener.registered();
+            listener.onRegistered();
             mayDescribe = true;
             refreshDescription();
         }
 
         @Override
-        public void message(SessionMessage message) {
+        public void onSessionMessage(SessionMessage message) {
             managers.replace(message.getManagersList());
             if (message.hasNode()) {
-                runner.networking(ClusterNetworking.of(message));
+                runner.setNetworkConfig(ClusterNetworkConfig.of(message));
             }
-            listener.message(message);
+            listener.onSessionMessage(message);
         }
 
         @Override
-        public void called(String callId) {
-            listener.called(callId, connection.channel());
+        public void onNodeCall(String callId) {
+            listener.onNodeCall(callId, connection.channel());
         }
 
         @Override
-        public void ended(Session.End end) {
+        public void onEnded(AgentSession.Outcome end) {
             session = null;
             connection.close();
-            AgentCore.this.ended(manager, toPreferred, end);
+            AgentCore.this.onSessionEnded(manager, toPreferred, end);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.skep.agent;
 
-import io.skep.linux.Machine;
+import io.skep.linux.HostMachine;
 import io.skep.wire.EngineDescription;
 import io.skep.wire.GenericResource;
 import io.skep.wire.NodeDescription;
@@ -45,11 +45,11 @@ public record HostDescription(
     @Override
     public NodeDescription get() {
         return NodeDescription.newBuilder()
-                .setHostname(Machine.hostname())
+                .setHostname(HostMachine.hostname())
                 .setPlatform(platform())
                 .setResources(Resources.newBuilder()
                         .setNanoCpus(Runtime.getRuntime().availableProcessors() * NANO_CPUS)
-                        .setMemoryBytes(Machine.memoryBytes())
+                        .setMemoryBytes(HostMachine.memoryBytes())
                         .addAllGeneric(genericResources))
                 .setEngine(EngineDescription.newBuilder()
                         .setEngineVersion(engineVersion)
@@ -72,7 +72,7 @@ public record HostDescription(
     }
 
     private static String architecture() {
-        String name = Machine.architecture();
+        String name = HostMachine.architecture();
         return switch (name) {
             case "amd64" -> "x86_64";
             case "arm" -> armVariant();

@@ -3,6 +3,11 @@ package io.skep.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
+import io.skep.agent.exec.ClusterNetworkConfig;
+import io.skep.agent.task.StatusReporter;
+import io.skep.agent.task.TaskRunner;
+import io.skep.agent.transport.KnownManagers;
+import io.skep.agent.transport.LocalManager;
 import io.skep.wire.Assignment;
 import io.skep.wire.AssignmentChange;
 import io.skep.wire.AssignmentsMessage;
@@ -40,17 +45,17 @@ class AgentCoreTest {
     private static final Peer OWN = peer("m2", "127.0.0.1:2377");
 
     private final VirtualTime time = new VirtualTime();
-    private final VirtualTime.Life life = time.life();
+    private final VirtualTime.ProcessExecutor life = time.newExecutor();
     private final ScriptedManager manager = new ScriptedManager(time);
     private final List<String> told = new ArrayList<>();
-    private final Tasks tasks = new Tasks();
+    private final ScriptedTasks tasks = new ScriptedTasks();
     private String hostname = "board";
     private @Nullable Peer preferred;
     private List<Peer> heardOf = List.of();
     private final AgentCore agent = agent(1);
 
     @Test
-    void registersOpensItsStreamsAndBeatsAsTheManagerWishes() {
+    void registersOpensStreamsAndHeartbeatsAtRequestedPeriod() {
         agent.start();
         time.settle();
         assertThat(manager.last("Session").request(SessionRequest.class).getSessionId())
@@ -61,16 +66,16 @@ class AgentCoreTest {
                 .isEqualTo("s1");
         assertThat(manager.all("ListenSubscriptions")).hasSize(1);
         manager.last("Heartbeat").answer(period(Duration.ofSeconds(4)));
-        time.pass(Duration.ofMillis(3_999));
+        time.advance(Duration.ofMillis(3_999));
         assertThat(manager.all("Heartbeat")).hasSize(1);
-        time.pass(Duration.ofMillis(1));
+        time.advance(Duration.ofMillis(1));
         assertThat(manager.all("Heartbeat")).hasSize(2);
         assertThat(manager.last("Heartbeat").request(HeartbeatRequest.class).getSessionId())
                 .isEqualTo("s1");
     }
 
     @Test
-    void takesUpItsTasksOnceAndBeforeAnyManagerIsCalled() {
+    void resumesTasksOnceBeforeConnecting() {
         agent.start();
         time.settle();
         agent.start();
@@ -79,64 +84,64 @@ class AgentCoreTest {
     }
 
     @Test
-    void doesNotBeatFasterThanTenTimesASecond() {
+    void limitsHeartbeatsToTenPerSecond() {
         agent.start();
         time.settle();
         accept("s1");
         manager.last("Heartbeat").answer(period(Duration.ZERO));
-        time.pass(Duration.ofMillis(99));
+        time.advance(Duration.ofMillis(99));
         assertThat(manager.all("Heartbeat")).hasSize(1);
-        time.pass(Duration.ofMillis(1));
+        time.advance(Duration.ofMillis(1));
         assertThat(manager.all("Heartbeat")).hasSize(2);
     }
 
     @Test
-    void goesOnWhenAManagerDoesNotAcceptItInTime() {
+    void reconnectsAfterRegistrationTimeout() {
         agent.start();
-        time.pass(Duration.ofSeconds(5));
+        time.advance(Duration.ofSeconds(5));
         assertThat(told).containsExactly("disconnected DEADLINE_EXCEEDED");
-        time.pass(Duration.ofMillis(100));
+        time.advance(Duration.ofMillis(100));
         assertThat(manager.all("Session")).hasSize(2);
         assertThat(manager.openConnections()).isEqualTo(1);
     }
 
     @Test
-    void endsTheSessionWhenAHeartbeatIsNotAnswered() {
+    void closesSessionOnHeartbeatTimeout() {
         agent.start();
         time.settle();
         accept("s1");
         ScriptedManager.Call assignments = manager.last("Assignments");
-        time.pass(Duration.ofSeconds(5));
+        time.advance(Duration.ofSeconds(5));
         assertThat(told).endsWith("disconnected DEADLINE_EXCEEDED");
         assertThat(assignments.isOver()).isTrue();
-        time.pass(Duration.ofMillis(100));
+        time.advance(Duration.ofMillis(100));
         assertThat(manager.last("Session").request(SessionRequest.class).getSessionId())
                 .isEqualTo("s1");
     }
 
     @Test
-    void offersAStaleSessionOnlyOnce() {
+    void resumesStaleSessionOnlyOnce() {
         agent.start();
         time.settle();
         accept("s1");
         manager.last("Heartbeat").end(Status.INVALID_ARGUMENT.withDescription("session invalid"));
-        time.pass(Duration.ofMillis(100));
+        time.advance(Duration.ofMillis(100));
         assertThat(manager.last("Session").request(SessionRequest.class).getSessionId())
                 .isEmpty();
     }
 
     @Test
-    void endsTheSessionWithAnyOfItsStreams() {
+    void closesSessionWhenAnyStreamEnds() {
         for (String method : List.of("Session", "Assignments", "ListenSubscriptions")) {
             agent.start();
-            time.pass(Duration.ofMillis(100));
+            time.advance(Duration.ofMillis(100));
             accept("s1");
             told.clear();
             manager.last(method).end(Status.OK);
             time.settle();
             assertThat(told).as(method).containsExactly("disconnected UNAVAILABLE");
         }
-        time.pass(Duration.ofMillis(100));
+        time.advance(Duration.ofMillis(100));
         assertThat(manager.openConnections()).isEqualTo(1);
     }
 
@@ -151,15 +156,15 @@ class AgentCoreTest {
     }
 
     @Test
-    void waitsLongerAfterEachFailureToConnect() {
+    void backsOffAfterConnectionFailures() {
         manager.unreachable(true);
         agent.start();
-        time.pass(Duration.ofMinutes(5));
+        time.advance(Duration.ofMinutes(5));
         // The mean of a delay below 8 s is 4 s.
         assertThat(manager.opened()).hasSizeBetween(50, 110);
         manager.unreachable(false);
         for (int i = 0; i < 80 && manager.openConnections() == 0; i++) {
-            time.pass(Duration.ofMillis(100));
+            time.advance(Duration.ofMillis(100));
         }
         accept("s1");
         assertThat(told).endsWith("registered", "message");
@@ -167,30 +172,30 @@ class AgentCoreTest {
     }
 
     @Test
-    void callsItsOwnManagerAsLongAsThatAnswers() {
+    void prefersReachableLocalManager() {
         preferred = OWN;
         agent.start();
         time.settle();
         manager.last("Session").end(Status.UNAVAILABLE);
-        time.pass(Duration.ofMillis(100));
+        time.advance(Duration.ofMillis(100));
         manager.last("Session").end(Status.UNAVAILABLE);
-        time.pass(Duration.ofMillis(500));
+        time.advance(Duration.ofMillis(500));
         assertThat(manager.opened()).startsWith(OWN.getAddr(), MANAGER.getAddr(), OWN.getAddr());
     }
 
     @Test
-    void triesWhomItsOwnManagerKnowsWhenThatDoesNotServe() {
+    void fallsBackToPeersOfLocalManager() {
         preferred = OWN;
         Peer third = peer("m3", "10.0.0.3:2377");
         heardOf = List.of(third);
         manager.unreachable(true);
         agent.start();
-        time.pass(Duration.ofMinutes(5));
+        time.advance(Duration.ofMinutes(5));
         assertThat(manager.opened()).contains(OWN.getAddr(), MANAGER.getAddr(), third.getAddr());
     }
 
     @Test
-    void asksForTheNextMessageOnlyWhenTheLastWasHandled() {
+    void requestsOneMessageAtATime() {
         agent.start();
         time.settle();
         accept("s1");
@@ -201,7 +206,7 @@ class AgentCoreTest {
     }
 
     @Test
-    void opensAnotherSessionWhenAChangeWasLeftOut() {
+    void reopensSessionAfterAssignmentGap() {
         agent.start();
         time.settle();
         accept("s1");
@@ -211,7 +216,7 @@ class AgentCoreTest {
     }
 
     @Test
-    void reportsInOneCallWhatIsKnownAtOnceAndEverythingToANewManager() {
+    void batchesStatusesAndResendsAllToNewManager() {
         agent.start();
         time.settle();
         accept("s1");
@@ -234,7 +239,7 @@ class AgentCoreTest {
     }
 
     @Test
-    void tellsManagersWhenTheDescriptionOfTheNodeChanged() {
+    void reportsChangedNodeDescription() {
         agent.start();
         time.settle();
         accept("s1");
@@ -254,7 +259,7 @@ class AgentCoreTest {
     }
 
     @Test
-    void aFaultEndsTheSessionAndNotTheAgent() {
+    void internalErrorClosesOnlyTheSession() {
         agent.start();
         time.settle();
         accept("s1");
@@ -265,12 +270,12 @@ class AgentCoreTest {
             assertThat(e).hasRootCauseMessage("planted");
         }
         tasks.fault = null;
-        time.pass(Duration.ofMillis(100));
+        time.advance(Duration.ofMillis(100));
         assertThat(manager.all("Session")).hasSize(2);
     }
 
     @Test
-    void leavesNothingBehindWhenItIsStopped() {
+    void releasesResourcesOnStop() {
         agent.start();
         time.settle();
         accept("s1");
@@ -279,20 +284,20 @@ class AgentCoreTest {
         time.settle();
         assertThat(stopped).isCompleted();
         int calls = manager.calls().size();
-        time.pass(Duration.ofMinutes(1));
+        time.advance(Duration.ofMinutes(1));
         assertThat(manager.calls()).hasSize(calls).allMatch(ScriptedManager.Call::isOver);
         assertThat(manager.openConnections()).isZero();
         assertThat(life.waiting()).isZero();
         agent.start();
-        time.pass(Duration.ofMinutes(1));
+        time.advance(Duration.ofMinutes(1));
         assertThat(manager.calls()).hasSize(calls);
     }
 
     @Test
-    void stopsBetweenTwoSessionsToo() {
+    void stopsBetweenSessions() {
         manager.unreachable(true);
         agent.start();
-        time.pass(Duration.ofSeconds(20));
+        time.advance(Duration.ofSeconds(20));
         CompletableFuture<Void> stopped = agent.stop();
         time.settle();
         assertThat(stopped).isCompleted();
@@ -300,7 +305,7 @@ class AgentCoreTest {
     }
 
     @Test
-    void isStoppedByTheEndOfItsExecutor() {
+    void stopsWhenExecutorShutsDown() {
         agent.start();
         time.settle();
         accept("s1");
@@ -310,7 +315,7 @@ class AgentCoreTest {
     }
 
     @Test
-    void theSameChanceLeadsToTheSameSteps() {
+    void sameSeedProducesSameSteps() {
         assertThat(unreachableFor(11)).isEqualTo(unreachableFor(11)).isNotEqualTo(unreachableFor(12));
     }
 
@@ -321,14 +326,14 @@ class AgentCoreTest {
         run.agent(seed).start();
         List<String> trace = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
-            run.time.pass(Duration.ofMillis(10));
+            run.time.advance(Duration.ofMillis(10));
             trace.add(run.time.instant() + " " + run.manager.opened().size());
         }
         return trace;
     }
 
     @Test
-    void handsOnWhatAManagerSaysOfNetworks() {
+    void forwardsNetworkConfigToRunner() {
         agent.start();
         time.settle();
         manager.last("Session")
@@ -347,21 +352,21 @@ class AgentCoreTest {
         managers.observe(MANAGER, KnownManagers.WEIGHT_GOOD);
         return new AgentCore(
                 managers,
-                new OwnManager() {
+                new LocalManager() {
                     @Override
                     public @Nullable Peer peer() {
                         return preferred;
                     }
 
                     @Override
-                    public List<Peer> others() {
+                    public List<Peer> otherManagers() {
                         return heardOf;
                     }
                 },
                 () -> NodeDescription.newBuilder().setHostname(hostname).build(),
                 tasks,
-                new Told(),
-                new AgentPorts(life, time.ticker(), random, manager));
+                new RecordingListener(),
+                new AgentEnvironment(life, time.ticker(), random, manager));
     }
 
     private void accept(String sessionId) {
@@ -412,25 +417,25 @@ class AgentCoreTest {
         return Peer.newBuilder().setNodeId(id).setAddr(address).build();
     }
 
-    private final class Told implements AgentListener {
+    private final class RecordingListener implements AgentListener {
         @Override
-        public void registered() {
+        public void onRegistered() {
             told.add("registered");
         }
 
         @Override
-        public void message(SessionMessage message) {
+        public void onSessionMessage(SessionMessage message) {
             told.add("message");
         }
 
         @Override
-        public void disconnected(boolean registered, Status status) {
+        public void onDisconnected(boolean registered, Status status) {
             told.add("disconnected " + status.getCode());
         }
     }
 
     /** A task runner that the test controls. */
-    private final class Tasks implements TaskRunner {
+    private final class ScriptedTasks implements TaskRunner {
         private final Map<String, StatusReporter> reporters = new LinkedHashMap<>();
         private final List<Integer> connectionsAtStart = new ArrayList<>();
         private @Nullable RuntimeException fault;
@@ -443,12 +448,12 @@ class AgentCoreTest {
         }
 
         @Override
-        public String unavailable() {
+        public String unavailableReason() {
             return "";
         }
 
         @Override
-        public void networking(ClusterNetworking networking) {
+        public void setNetworkConfig(ClusterNetworkConfig networking) {
             told.add("networking " + networking.attachments().getFirst().getAddresses(0));
         }
 
@@ -458,7 +463,7 @@ class AgentCoreTest {
         }
 
         @Override
-        public void provide(List<Secret> secrets, List<Config> configs) {
+        public void setDependencies(List<Secret> secrets, List<Config> configs) {
             // These tasks use none.
         }
 

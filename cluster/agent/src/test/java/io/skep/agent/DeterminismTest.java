@@ -2,6 +2,18 @@ package io.skep.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.agent.ca.CaClient;
+import io.skep.agent.ca.CertificateRenewer;
+import io.skep.agent.ca.Enrolment;
+import io.skep.agent.ca.EnrolmentException;
+import io.skep.agent.ca.LiveCredentials;
+import io.skep.agent.exec.GrpcNetworkAttacher;
+import io.skep.agent.session.AgentSession;
+import io.skep.agent.task.FileTaskStore;
+import io.skep.agent.task.TaskManager;
+import io.skep.agent.transport.ManagerChannels;
+import io.skep.agent.transport.ManagerSockets;
+import io.skep.agent.transport.TlsFailureInterceptor;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
@@ -26,17 +38,17 @@ class DeterminismTest {
     /** The I/O classes, which a simulation replaces or omits. */
     private static final Set<String> EDGE = Stream.of(
                     Agent.class,
-                    CertificateCalls.class,
-                    CertificateRenewal.class,
+                    CaClient.class,
+                    CertificateRenewer.class,
                     Enrolment.class,
                     EnrolmentException.class,
                     FileTaskStore.class,
                     HostDescription.class,
                     LiveCredentials.class,
                     ManagerChannels.class,
-                    ManagerNetworkPlaces.class,
+                    GrpcNetworkAttacher.class,
                     ManagerSockets.class,
-                    TlsFailure.class)
+                    TlsFailureInterceptor.class)
             .map(Class::getSimpleName)
             .collect(Collectors.toSet());
 
@@ -68,7 +80,7 @@ class DeterminismTest {
             "io/skep/linux/.*"));
 
     @Test
-    void theCoreUsesItsPortsAlone() throws Exception {
+    void coreUsesOnlyInjectedDependencies() throws Exception {
         List<String> found = new ArrayList<>();
         for (Path file : classes()) {
             found.addAll(violations(ClassFile.of().parse(file)));
@@ -77,8 +89,8 @@ class DeterminismTest {
     }
 
     @Test
-    void seesWhatIsForbidden() throws Exception {
-        List<String> found = violations(ClassFile.of().parse(classFile(CertificateCalls.class)));
+    void detectsForbiddenCalls() throws Exception {
+        List<String> found = violations(ClassFile.of().parse(classFile(CaClient.class)));
         assertThat(found).anyMatch(each -> each.contains("withDeadlineAfter"));
         assertThat(violations(ClassFile.of().parse(classFile(HostDescription.class))))
                 .anyMatch(each -> each.contains("java/nio/file/Files.lines"));
@@ -88,13 +100,13 @@ class DeterminismTest {
         List<Path> core = allClasses().stream()
                 .filter(file -> !EDGE.contains(outerName(file)))
                 .toList();
-        assertThat(core).contains(classFile(Session.class), classFile(TaskManager.class));
+        assertThat(core).contains(classFile(AgentSession.class), classFile(TaskManager.class));
         return core;
     }
 
     /** Returns the class files of the module, including subpackages. */
     private static List<Path> allClasses() throws IOException, URISyntaxException {
-        try (var files = Files.walk(folder().resolve("io/skep/agent"))) {
+        try (var files = Files.walk(classDirectory().resolve("io/skep/agent"))) {
             return files.filter(file -> file.toString().endsWith(".class"))
                     .sorted()
                     .toList();
@@ -102,10 +114,10 @@ class DeterminismTest {
     }
 
     private static Path classFile(Class<?> type) throws URISyntaxException {
-        return folder().resolve(type.getName().replace('.', '/') + ".class");
+        return classDirectory().resolve(type.getName().replace('.', '/') + ".class");
     }
 
-    private static Path folder() throws URISyntaxException {
+    private static Path classDirectory() throws URISyntaxException {
         return Path.of(AgentCore.class
                 .getProtectionDomain()
                 .getCodeSource()

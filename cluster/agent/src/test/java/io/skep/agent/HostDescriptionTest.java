@@ -16,7 +16,7 @@ class HostDescriptionTest {
     }
 
     @Test
-    void aMachineThatEmulatesAnotherArchitectureCanBeANodeOfIt() {
+    void reportsEmulatedArchitecture() {
         assertThat(architecture()).isEqualTo(System.getProperty("os.arch").replace("amd64", "x86_64"));
         System.setProperty(ARCHITECTURE, "aarch64");
         assertThat(architecture()).isEqualTo("aarch64");

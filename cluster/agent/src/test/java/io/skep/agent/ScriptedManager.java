@@ -7,6 +7,7 @@ import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.skep.agent.transport.ManagerTransport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,7 +71,7 @@ final class ScriptedManager implements ManagerTransport {
                         Call call = new Call(String.valueOf(method.getBareMethodName()), options.getDeadline());
                         calls.add(call);
                         own.add(call);
-                        return new Side<>(call);
+                        return new ClientSide<>(call);
                     }
 
                     @Override
@@ -142,10 +143,10 @@ final class ScriptedManager implements ManagerTransport {
     }
 
     /** The client side of one RPC. */
-    private final class Side<Q, R> extends ClientCall<Q, R> {
+    private final class ClientSide<Q, R> extends ClientCall<Q, R> {
         private final Call call;
 
-        Side(Call call) {
+        ClientSide(Call call) {
             this.call = call;
         }
 

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * A clock that advances only when the test says so, and runs due steps on the test thread. Each simulated process has
  * its own executor, whose steps are cancelled when it shuts down.
  */
-final class VirtualTime implements InstantSource {
+public final class VirtualTime implements InstantSource {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     private final PriorityQueue<Step<?>> steps = new PriorityQueue<>();
@@ -45,7 +45,7 @@ final class VirtualTime implements InstantSource {
     }
 
     /** Runs all that is due until then, at its time. */
-    void pass(Duration duration) {
+    public void advance(Duration duration) {
         long end = nanos + duration.toNanos();
         while (!steps.isEmpty() && steps.peek().atNanos <= end) {
             Step<?> step = steps.remove();
@@ -57,21 +57,21 @@ final class VirtualTime implements InstantSource {
     }
 
     /** Runs all that is due now. */
-    void settle() {
-        pass(Duration.ZERO);
+    public void settle() {
+        advance(Duration.ZERO);
     }
 
     /** Lets something happen in the world, whichever processes run. */
-    void after(Duration delay, Runnable effect) {
+    public void after(Duration delay, Runnable effect) {
         steps.add(new Step<>(Executors.callable(effect), nanos + delay.toNanos(), stepCount++));
     }
 
-    Life life() {
-        return new Life();
+    public ProcessExecutor newExecutor() {
+        return new ProcessExecutor();
     }
 
     /** The executor of one simulated process. */
-    final class Life extends AbstractExecutorService implements ScheduledExecutorService {
+    public final class ProcessExecutor extends AbstractExecutorService implements ScheduledExecutorService {
         private final List<Step<?>> given = new ArrayList<>();
         private boolean closed;
 
@@ -87,7 +87,7 @@ final class VirtualTime implements InstantSource {
         }
 
         /** Returns how many steps of this process wait for their time. */
-        int waiting() {
+        public int waiting() {
             given.removeIf(Step::isDone);
             return given.size();
         }

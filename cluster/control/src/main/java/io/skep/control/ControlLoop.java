@@ -1,5 +1,23 @@
 package io.skep.control;
 
+import io.skep.control.allocator.Allocator;
+import io.skep.control.cluster.NetworkKeyRotator;
+import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.cluster.RootCaRotator;
+import io.skep.control.command.CommandHandler;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Loop;
+import io.skep.control.orchestrator.GlobalOrchestrator;
+import io.skep.control.orchestrator.JobOrchestrator;
+import io.skep.control.orchestrator.RemovedServiceCleaner;
+import io.skep.control.orchestrator.ReplicatedOrchestrator;
+import io.skep.control.orchestrator.RestartSupervisor;
+import io.skep.control.orchestrator.Slots;
+import io.skep.control.orchestrator.TaskReaper;
+import io.skep.control.orchestrator.Updater;
+import io.skep.control.scheduler.ConstraintEnforcer;
+import io.skep.control.scheduler.Scheduler;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Event;
@@ -25,7 +43,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Within a step the loops run in turn until none makes a change, so a new service has allocated and scheduled tasks
  * by the end of the step. Each loop observes all earlier changes before its turn. A loop makes at most
- * {@value #CHANGES_OF_A_LOOP_MAX} changes per step and continues in the next step, which follows immediately, so other
+ * {@value #CHANGES_PER_LOOP_MAX} changes per step and continues in the next step, which follows immediately, so other
  * commands are served in between. If a step throws, this object and its transaction are unusable: create a new one from
  * the last committed state. Not thread-safe.
  */
@@ -34,7 +52,7 @@ public final class ControlLoop {
      * The approximate limit on one loop's changes per step. It bounds the duration of a step and the size of its log
      * entry: twelve loops, 200 bytes per task change.
      */
-    static final int CHANGES_OF_A_LOOP_MAX = 1000;
+    public static final int CHANGES_PER_LOOP_MAX = 1000;
 
     /** Rounds after which a step ends although loops still change things; the next one follows at once. */
     private static final int ROUNDS_MAX = 100;
@@ -49,12 +67,12 @@ public final class ControlLoop {
      *
      * @param requestId the ID of the command
      * @param result returned to the caller once the transaction is committed
-     * @param refusal the reason why the command had no effect
+     * @param error the reason why the command had no effect
      */
     public record Outcome(
             String requestId,
             @Nullable CommandResult result,
-            @Nullable CommandException refusal) {}
+            @Nullable CommandException error) {}
 
     /**
      * The output of a step, apart from the changes in its transaction.
@@ -85,8 +103,8 @@ public final class ControlLoop {
         List<Loop> all = new ArrayList<>();
         all.add(liveness);
         all.addAll(taskLoops(state, now, ids));
-        all.add(new NetworkKeyRotation(now, ids));
-        all.add(new RootRotation(ids));
+        all.add(new NetworkKeyRotator(now, ids));
+        all.add(new RootCaRotator(ids));
         this.loops = List.copyOf(all);
     }
 
@@ -97,7 +115,7 @@ public final class ControlLoop {
         Updater updater = new Updater(state, slots, restarts);
         return List.of(
                 slots,
-                new RemovedServices(state),
+                new RemovedServiceCleaner(state),
                 new ReplicatedOrchestrator(state, slots, restarts, updater),
                 new GlobalOrchestrator(state, slots, restarts, updater),
                 new JobOrchestrator(state, slots, restarts),
@@ -126,20 +144,20 @@ public final class ControlLoop {
         for (Command command : commands) {
             outcomes.add(run(transaction, now, command));
         }
-        return new Step(outcomes, settle(transaction, now) ? earliestWake() : now);
+        return new Step(outcomes, runUntilStable(transaction, now) ? earliestWake() : now);
     }
 
     private Outcome run(Transaction transaction, Instant now, Command command) {
         String requestId = command.getRequestId();
-        CommandResult known = requestId.isEmpty() ? null : transaction.state().outcome(requestId);
+        CommandResult known = requestId.isEmpty() ? null : transaction.state().commandResult(requestId);
         if (known != null) {
             return new Outcome(requestId, known, null);
         }
         Transaction.Savepoint savepoint = transaction.savepoint();
         try {
             CommandResult result = handler.handle(transaction, now, command);
-            if (!requestId.isEmpty() && mustRunOnce(command)) {
-                transaction.answer(requestId, result);
+            if (!requestId.isEmpty() && needsDeduplication(command)) {
+                transaction.recordResult(requestId, result);
             }
             return new Outcome(requestId, result, null);
         } catch (CommandException refusal) {
@@ -160,7 +178,7 @@ public final class ControlLoop {
     }
 
     /** Returns whether a second run of the same command would do harm; reports just say again what is so. */
-    private static boolean mustRunOnce(Command command) {
+    private static boolean needsDeduplication(Command command) {
         return switch (command.getKindCase()) {
             case REGISTER_NODE, REPORT_SESSIONS, REPORT_TASK_STATUS, COMPLETE_CERTIFICATE, KIND_NOT_SET -> false;
             default -> true;
@@ -168,21 +186,21 @@ public final class ControlLoop {
     }
 
     /** Gives the loops turns until there is nothing left to do; returns false when it had to stop before. */
-    private boolean settle(Transaction transaction, Instant now) {
-        int heard = 0;
+    private boolean runUntilStable(Transaction transaction, Instant now) {
+        int delivered = 0;
         int[] left = new int[loops.size()];
-        Arrays.fill(left, CHANGES_OF_A_LOOP_MAX);
+        Arrays.fill(left, CHANGES_PER_LOOP_MAX);
         boolean cut = false;
         for (int round = 0; round < ROUNDS_MAX; round++) {
             int before = transaction.events().size();
             for (int i = 0; i < left.length; i++) {
-                heard = deliver(transaction, heard);
-                transaction.allow(left[i]);
+                delivered = deliver(transaction, delivered);
+                transaction.setChangeBudget(left[i]);
                 loops.get(i).act(transaction, now);
                 cut |= transaction.isFull();
-                left[i] = Math.max(0, left[i] - (transaction.events().size() - heard));
+                left[i] = Math.max(0, left[i] - (transaction.events().size() - delivered));
             }
-            heard = deliver(transaction, heard);
+            delivered = deliver(transaction, delivered);
             if (transaction.events().size() == before) {
                 return !cut;
             }
@@ -193,10 +211,10 @@ public final class ControlLoop {
         return false;
     }
 
-    private int deliver(Transaction transaction, int heard) {
+    private int deliver(Transaction transaction, int delivered) {
         List<Event<?>> events = transaction.events();
         int end = events.size();
-        for (int i = heard; i < end; i++) {
+        for (int i = delivered; i < end; i++) {
             for (Loop loop : loops) {
                 loop.observe(events.get(i), transaction.state());
             }

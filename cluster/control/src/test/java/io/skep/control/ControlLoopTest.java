@@ -2,6 +2,8 @@ package io.skep.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.control.model.CommandException;
+import io.skep.control.model.Loop;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -23,7 +25,7 @@ class ControlLoopTest {
     private int handled;
 
     @Test
-    void aRepeatedCommandGetsTheAnswerOfTheFirst() {
+    void repeatedCommandReturnsFirstResult() {
         ControlLoop loop = new ControlLoop(this::makeSecret, List.of());
         Command command = create("r1");
 
@@ -39,7 +41,7 @@ class ControlLoopTest {
     }
 
     @Test
-    void aReportIsNotRemembered() {
+    void reportsAreNotDeduplicated() {
         ControlLoop loop = new ControlLoop(this::makeSecret, List.of());
         Command report = Command.newBuilder()
                 .setRequestId("r1")
@@ -50,11 +52,11 @@ class ControlLoopTest {
         loop.step(transaction, NOW, List.of(report, report));
 
         assertThat(handled).isEqualTo(2);
-        assertThat(transaction.commit().outcome("r1")).isNull();
+        assertThat(transaction.commit().commandResult("r1")).isNull();
     }
 
     @Test
-    void aRefusedCommandLeavesNothingBehindAndTheOthersGoOn() {
+    void rejectedCommandIsRolledBackAndOthersRun() {
         Recorder recorder = new Recorder();
         ControlLoop loop = new ControlLoop(
                 (transaction, now, command) -> {
@@ -70,13 +72,13 @@ class ControlLoopTest {
         List<ControlLoop.Outcome> outcomes = loop.step(transaction, NOW, List.of(create("bad"), create("good")))
                 .outcomes();
 
-        assertThat(outcomes).extracting(outcome -> outcome.refusal() == null).containsExactly(false, true);
+        assertThat(outcomes).extracting(outcome -> outcome.error() == null).containsExactly(false, true);
         assertThat(transaction.commit().secrets().size()).isEqualTo(1);
         assertThat(recorder.heard).containsExactly("s2");
     }
 
     @Test
-    void aCommandThatBreaksIsRefusedAndTheOthersGoOn() {
+    void crashingCommandFailsAndOthersRun() {
         ControlLoop loop = new ControlLoop(
                 (transaction, now, command) -> {
                     CommandResult result = makeSecret(transaction, now, command);
@@ -93,13 +95,13 @@ class ControlLoopTest {
 
         assertThat(outcomes)
                 .extracting(outcome ->
-                        outcome.refusal() == null ? "" : outcome.refusal().text())
+                        outcome.error() == null ? "" : outcome.error().text())
                 .containsExactly("internal error while executing the command (see the leader's log): broken", "");
         assertThat(transaction.commit().secrets().size()).isEqualTo(1);
     }
 
     @Test
-    void loopsHearEachOtherUntilNothingChanges() {
+    void loopsObserveEachOtherUntilStable() {
         Recorder first = new Recorder();
         Loop second = new Recorder() {
             @Override
@@ -124,7 +126,7 @@ class ControlLoopTest {
     }
 
     @Test
-    void loopsThatNeverRestDoNotHoldUpTheLeaderForEver() {
+    void nonConvergingLoopsDoNotBlockLeader() {
         Recorder restless = new Recorder() {
             @Override
             public void act(Transaction transaction, Instant now) {
@@ -141,8 +143,8 @@ class ControlLoopTest {
     }
 
     @Test
-    void aLoopWithMuchToDoGoesOnInTheNextStep() {
-        int all = ControlLoop.CHANGES_OF_A_LOOP_MAX + 2;
+    void loopOverBudgetContinuesInNextStep() {
+        int all = ControlLoop.CHANGES_PER_LOOP_MAX + 2;
         Recorder first = new Recorder() {
             private int made;
 

@@ -3,8 +3,11 @@ package io.skep.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Int64Value;
-import io.skep.control.Explanation.Finding;
-import io.skep.control.Explanation.Hint;
+import io.skep.control.explain.Explainer;
+import io.skep.control.explain.Explanation;
+import io.skep.control.explain.Explanation.Finding;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
@@ -24,18 +27,18 @@ import org.junit.jupiter.api.Test;
 /** Tests the leader's use of the routes, conditions and versions that nodes report. */
 class HostAwarenessTest {
     private static Node skep(String id, String... routes) {
-        Node.Builder node = TestKit.node(id);
+        Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
                 .setHostname(id)
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .addAllRoutes(List.of(routes))
                 .getEngineBuilder()
-                .putLabels(SkepNodes.LABEL, "0.1.0");
+                .putLabels(NodeCapabilities.LABEL, "0.1.0");
         return node.build();
     }
 
     private static Node docker(String id, String version, String address) {
-        Node.Builder node = TestKit.node(id);
+        Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder().setHostname(id).getEngineBuilder().setEngineVersion(version);
         node.getStatusBuilder().setAddr(address);
         return node.build();
@@ -79,12 +82,12 @@ class HostAwarenessTest {
         spec.getIpamBuilder().addConfigsBuilder().setSubnet("10.9.0.0/24");
         spec.getDriverConfigBuilder().setName("overlay").putOptions("encrypted", "");
         Network network = createNetwork(cluster, "back", spec);
-        Service.Builder service = TestKit.service("web", 1);
+        Service.Builder service = ControlFixtures.service("web", 1);
         service.getSpecBuilder()
                 .getTaskBuilder()
                 .addNetworks(NetworkAttachmentConfig.newBuilder().setTarget(network.getId()));
         cluster.create(service);
-        cluster.work();
+        cluster.runUntilIdle();
 
         assertThat(why(cluster, "web").findings())
                 .extracting(Finding::text)
@@ -98,7 +101,7 @@ class HostAwarenessTest {
     @Test
     void aPortConflictIsShownOnlyForTheServiceWithThatPort() {
         TestCluster cluster = new TestCluster(1, skep("oak"));
-        Service.Builder web = TestKit.service("web", 1);
+        Service.Builder web = ControlFixtures.service("web", 1);
         web.getSpecBuilder()
                 .getEndpointBuilder()
                 .addPortsBuilder()
@@ -106,8 +109,8 @@ class HostAwarenessTest {
                 .setPublishedPort(9100)
                 .setPublishMode(PortConfig.PublishMode.HOST);
         cluster.create(web);
-        cluster.create(TestKit.service("db", 1));
-        cluster.work();
+        cluster.create(ControlFixtures.service("db", 1));
+        cluster.runUntilIdle();
         cluster.node(
                 "oak",
                 node -> node.getDescriptionBuilder()
@@ -131,19 +134,24 @@ class HostAwarenessTest {
     @Test
     void swapLimitsKeepTasksOffEnginesThatIgnoreThem() {
         TestCluster cluster = new TestCluster(1, docker("old", "28.5.2", ""));
-        Service.Builder service = TestKit.service("web", 2);
+        Service.Builder service = ControlFixtures.service("web", 2);
         service.getSpecBuilder().getTaskBuilder().getResourcesBuilder().setSwapBytes(Int64Value.of(0));
         cluster.create(service);
-        cluster.work();
+        cluster.runUntilIdle();
 
         assertThat(cluster.running("web-id")).isEmpty();
-        assertThat(why(cluster, "web").findings().getFirst().places().getFirst().reasons())
+        assertThat(why(cluster, "web")
+                        .findings()
+                        .getFirst()
+                        .rejections()
+                        .getFirst()
+                        .reasons())
                 .containsExactly("engine version too old: --memory-swap and --memory-swappiness"
                         + " need Skep with feature level 2 or" + " Docker Engine 29");
 
         cluster.node(
                 "old", node -> node.getDescriptionBuilder().getEngineBuilder().setEngineVersion("29.0.0"));
-        cluster.pass(Duration.ofSeconds(1));
+        cluster.advance(Duration.ofSeconds(1));
         assertThat(cluster.running("web-id")).extracting(Task::getNodeId).containsExactly("old", "old");
     }
 }

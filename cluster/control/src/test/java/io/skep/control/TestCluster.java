@@ -2,6 +2,11 @@ package io.skep.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.command.CommandHandler;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -28,21 +33,21 @@ import org.jspecify.annotations.Nullable;
  * An in-memory cluster with the task control loops, obedient fake agents and a manual clock. Specs are written directly
  * to the state, or sent as commands where validation matters.
  */
-final class TestCluster {
+public final class TestCluster {
     private static final int STEPS_MAX = 20_000;
 
-    final TestWorld world;
-    final Set<String> failingImages = new HashSet<>();
+    public final ReplicatedTestState world;
+    public final Set<String> failingImages = new HashSet<>();
     /** Checked after every step. */
-    Consumer<ClusterState> invariant = state -> {};
+    public Consumer<ClusterState> invariant = state -> {};
 
     private final IdSource ids;
     private ControlLoop loop;
     private @Nullable Instant nextWake;
 
-    TestCluster(long seed, Node... nodes) {
-        this.world = TestKit.world(nodes);
-        this.ids = TestKit.ids(seed);
+    public TestCluster(long seed, Node... nodes) {
+        this.world = ControlFixtures.world(nodes);
+        this.ids = ControlFixtures.ids(seed);
         this.loop = newLeader();
         step();
     }
@@ -54,17 +59,17 @@ final class TestCluster {
     }
 
     /** Replaces the leader: another one has to go on from the state alone. */
-    void changeLeader() {
+    public void changeLeader() {
         loop = newLeader();
         step();
     }
 
-    ClusterState state() {
+    public ClusterState state() {
         return world.state();
     }
 
     /** Makes changes, and lets the leader decide on them in the same step. */
-    void change(Consumer<Transaction> changes) {
+    public void change(Consumer<Transaction> changes) {
         Transaction transaction = world.begin();
         changes.accept(transaction);
         nextWake = loop.step(transaction, world.now(), List.of()).nextWake();
@@ -75,7 +80,7 @@ final class TestCluster {
     }
 
     /** Runs a command of a user; returns whether it was carried out, not refused. */
-    boolean attempt(Command.Builder command) {
+    public boolean attempt(Command.Builder command) {
         Transaction transaction = world.begin();
         ControlLoop.Step step = loop.step(transaction, world.now(), List.of(command.build()));
         nextWake = step.nextWake();
@@ -83,19 +88,19 @@ final class TestCluster {
             world.commit(transaction);
         }
         invariant.accept(world.state());
-        return step.outcomes().getFirst().refusal() == null;
+        return step.outcomes().getFirst().error() == null;
     }
 
-    void step() {
+    public void step() {
         change(transaction -> {});
     }
 
-    Service create(Service.Builder service) {
+    public Service create(Service.Builder service) {
         change(transaction -> transaction.put(Kind.SERVICE, service.build()));
         return service(service.getId());
     }
 
-    Service service(String id) {
+    public Service service(String id) {
         Service found = state().services().get(id);
         if (found == null) {
             throw new AssertionError("no service " + id);
@@ -104,7 +109,7 @@ final class TestCluster {
     }
 
     /** Updates a service as the command of a user does. */
-    void update(String id, Consumer<ServiceSpec.Builder> edit) {
+    public void update(String id, Consumer<ServiceSpec.Builder> edit) {
         change(transaction -> {
             Service before = service(id);
             ServiceSpec.Builder spec = before.getSpec().toBuilder();
@@ -123,19 +128,19 @@ final class TestCluster {
         });
     }
 
-    void setImage(String serviceId, String image) {
+    public void setImage(String serviceId, String image) {
         update(serviceId, spec -> spec.getTaskBuilder().getContainerBuilder().setImage(image));
     }
 
-    void scale(String serviceId, long replicas) {
+    public void scale(String serviceId, long replicas) {
         update(serviceId, spec -> spec.getReplicatedBuilder().setReplicas(replicas));
     }
 
-    void remove(String serviceId) {
+    public void remove(String serviceId) {
         change(transaction -> transaction.remove(Kind.SERVICE, serviceId));
     }
 
-    void node(String id, Consumer<Node.Builder> edit) {
+    public void node(String id, Consumer<Node.Builder> edit) {
         change(transaction -> {
             Node.Builder node = node(id).toBuilder();
             edit.accept(node);
@@ -143,7 +148,7 @@ final class TestCluster {
         });
     }
 
-    Node node(String id) {
+    public Node node(String id) {
         Node found = state().nodes().get(id);
         if (found == null) {
             throw new AssertionError("no node " + id);
@@ -151,16 +156,16 @@ final class TestCluster {
         return found;
     }
 
-    void setAvailability(String nodeId, Availability availability) {
+    public void setAvailability(String nodeId, Availability availability) {
         node(nodeId, node -> node.getSpecBuilder().setAvailability(availability));
     }
 
-    void setNodeState(String nodeId, NodeStatus.State state) {
+    public void setNodeState(String nodeId, NodeStatus.State state) {
         node(nodeId, node -> node.getStatusBuilder().setState(state));
     }
 
     /** Reports the state of a task as its agent does. */
-    void report(String taskId, TaskState state) {
+    public void report(String taskId, TaskState state) {
         change(transaction -> put(transaction, taskId, state));
     }
 
@@ -170,13 +175,14 @@ final class TestCluster {
             transaction.put(
                     Kind.TASK,
                     task.toBuilder()
-                            .setStatus(TestKit.status(state, world.now()).setAppliedAt(Times.timestamp(world.now())))
+                            .setStatus(ControlFixtures.status(state, world.now())
+                                    .setAppliedAt(ProtoTimes.timestamp(world.now())))
                             .build());
         }
     }
 
     /** Lets the agents of all live nodes take one step with those of their tasks; returns whether there was any. */
-    boolean agentsStep(Predicate<Task> which) {
+    public boolean agentsStep(Predicate<Task> which) {
         List<Task> due = tasks(task -> nextState(task) != null && which.test(task));
         if (!due.isEmpty()) {
             change(transaction -> due.forEach(task -> {
@@ -216,7 +222,7 @@ final class TestCluster {
     }
 
     /** Lets agents and leader work without time passing, until nobody has anything to do at once. */
-    void work() {
+    public void runUntilIdle() {
         for (int i = 0; i < STEPS_MAX; i++) {
             boolean leaderHasMore = nextWake != null && !nextWake.isAfter(world.now());
             if (leaderHasMore) {
@@ -229,31 +235,31 @@ final class TestCluster {
     }
 
     /** Lets time pass, with agents and leader at work. */
-    void pass(Duration time) {
+    public void advance(Duration time) {
         Instant end = world.now().plus(time);
-        work();
+        runUntilIdle();
         while (nextWake != null && !nextWake.isAfter(end)) {
-            world.pass(Duration.between(world.now(), nextWake));
+            world.advance(Duration.between(world.now(), nextWake));
             step();
-            work();
+            runUntilIdle();
         }
-        world.pass(Duration.between(world.now(), end));
+        world.advance(Duration.between(world.now(), end));
         step();
-        work();
+        runUntilIdle();
     }
 
     /** Lets time pass while no agent does anything. */
-    void passWithoutAgents(Duration time) {
+    public void advanceWithoutAgents(Duration time) {
         Instant end = world.now().plus(time);
         while (nextWake != null && !nextWake.isAfter(end)) {
-            world.pass(Duration.between(world.now(), nextWake));
+            world.advance(Duration.between(world.now(), nextWake));
             step();
         }
-        world.pass(Duration.between(world.now(), end));
+        world.advance(Duration.between(world.now(), end));
         step();
     }
 
-    Task task(String id) {
+    public Task task(String id) {
         Task found = state().tasks().get(id);
         if (found == null) {
             throw new AssertionError("no task " + id);
@@ -261,7 +267,7 @@ final class TestCluster {
         return found;
     }
 
-    List<Task> tasks(Predicate<Task> which) {
+    public List<Task> tasks(Predicate<Task> which) {
         return state().tasks().values().stream()
                 .filter(which)
                 .sorted(Comparator.comparingLong(Task::getSlot)
@@ -270,17 +276,17 @@ final class TestCluster {
                 .toList();
     }
 
-    List<Task> tasksOf(String serviceId) {
+    public List<Task> tasksOf(String serviceId) {
         return tasks(task -> task.getServiceId().equals(serviceId));
     }
 
-    List<Task> running(String serviceId) {
+    public List<Task> running(String serviceId) {
         return tasks(task -> task.getServiceId().equals(serviceId)
                 && task.getStatus().getState() == TaskState.RUNNING
                 && task.getDesiredState() == TaskState.RUNNING);
     }
 
-    void assertRunning(String serviceId, int count) {
+    public void assertRunning(String serviceId, int count) {
         assertThat(running(serviceId)).hasSize(count);
     }
 }

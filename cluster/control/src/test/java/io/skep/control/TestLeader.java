@@ -1,5 +1,14 @@
 package io.skep.control;
 
+import io.skep.control.allocator.Allocator;
+import io.skep.control.cluster.NetworkKeyRotator;
+import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.cluster.RootCaRotator;
+import io.skep.control.command.CommandHandler;
+import io.skep.control.model.IdSource;
+import io.skep.control.orchestrator.RestartSupervisor;
+import io.skep.control.orchestrator.Slots;
+import io.skep.control.orchestrator.TaskReaper;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Transaction;
@@ -12,16 +21,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A leader with commands, allocator, reaper and liveness tracking. Tests play the orchestrators and the scheduler. */
-final class TestLeader {
-    private final TestWorld world;
+public final class TestLeader {
+    private final ReplicatedTestState world;
     private final ControlLoop loop;
 
     /** Who agrees on the log. */
-    List<Member> members = List.of();
+    public List<Member> members = List.of();
 
     private @Nullable Instant nextWake;
 
-    TestLeader(TestWorld world, IdSource ids) {
+    public TestLeader(ReplicatedTestState world, IdSource ids) {
         this.world = world;
         NodeLiveness liveness = new NodeLiveness(world.state(), world.now());
         Slots slots = new Slots(world.state(), ids);
@@ -32,20 +41,20 @@ final class TestLeader {
                         slots,
                         new Allocator(world.state()),
                         new TaskReaper(world.state(), slots, new RestartSupervisor(world.state(), slots)),
-                        new NetworkKeyRotation(world.now(), ids),
-                        new RootRotation(ids)));
+                        new NetworkKeyRotator(world.now(), ids),
+                        new RootCaRotator(ids)));
         step();
     }
 
-    ClusterState state() {
+    public ClusterState state() {
         return world.state();
     }
 
     /** Runs a command and the loops, and commits. */
-    CommandResult run(Command.Builder command) {
+    public CommandResult run(Command.Builder command) {
         ControlLoop.Outcome outcome = attempt(command);
-        if (outcome.refusal() != null) {
-            throw outcome.refusal();
+        if (outcome.error() != null) {
+            throw outcome.error();
         }
         if (outcome.result() == null) {
             throw new AssertionError("an outcome without result and refusal");
@@ -53,7 +62,7 @@ final class TestLeader {
         return outcome.result();
     }
 
-    ControlLoop.Outcome attempt(Command.Builder command) {
+    public ControlLoop.Outcome attempt(Command.Builder command) {
         Transaction transaction = world.begin();
         ControlLoop.Step step = loop.step(transaction, world.now(), List.of(command.build()));
         world.commit(transaction);
@@ -62,24 +71,24 @@ final class TestLeader {
     }
 
     /** Makes changes as another part of the leader would, lets the loops react, and commits. */
-    void change(Consumer<Transaction> changes) {
+    public void change(Consumer<Transaction> changes) {
         Transaction transaction = world.begin();
         changes.accept(transaction);
         nextWake = loop.step(transaction, world.now(), List.of()).nextWake();
         world.commit(transaction);
     }
 
-    void step() {
+    public void step() {
         change(transaction -> {});
     }
 
     /** Lets time pass, and the leader act whenever it asked to. */
-    void pass(Duration time) {
+    public void advance(Duration time) {
         Instant end = world.now().plus(time);
         while (nextWake != null && !nextWake.isAfter(end)) {
-            world.pass(Duration.between(world.now(), nextWake));
+            world.advance(Duration.between(world.now(), nextWake));
             step();
         }
-        world.pass(Duration.between(world.now(), end));
+        world.advance(Duration.between(world.now(), end));
     }
 }

@@ -1,7 +1,7 @@
 package io.skep.manager;
 
 import io.grpc.stub.BlockingClientCall;
-import io.skep.control.CommandException;
+import io.skep.control.model.CommandException;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Consensus.Member;
@@ -28,10 +28,11 @@ public interface ClusterAccess {
     ClusterState read();
 
     /** Returns this manager's latest state, which may be stale. */
-    ClusterState local();
+    ClusterState localState();
 
     /**
-     * Runs a command on the leader, once, across leader changes. When it returns, {@link #local()} holds the effect.
+     * Runs a command on the leader, once, across leader changes. When it returns, {@link #localState()} holds the
+     * effect.
      *
      * @throws CommandException why it was refused, or UNAVAILABLE when there was no leader in time
      */

@@ -4,8 +4,36 @@ import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.skep.common.NodeCondition;
-import io.skep.control.CommandException;
+import io.skep.control.model.CommandException;
 import io.skep.manager.ManagerSettings.Start;
+import io.skep.manager.ca.NodeCertificateService;
+import io.skep.manager.ca.RootCertificateService;
+import io.skep.manager.dispatcher.Dispatcher;
+import io.skep.manager.dispatcher.DispatcherService;
+import io.skep.manager.dispatcher.DuplicateNodeDetector;
+import io.skep.manager.dispatcher.ManagerFailureDetector;
+import io.skep.manager.dispatcher.ManagerList;
+import io.skep.manager.dispatcher.NetworkAttachmentService;
+import io.skep.manager.dispatcher.SessionReporter;
+import io.skep.manager.dispatcher.StatusReports;
+import io.skep.manager.leader.CommandRouter;
+import io.skep.manager.leader.CommittedResult;
+import io.skep.manager.leader.LeaderRuntime;
+import io.skep.manager.leader.LeaderService;
+import io.skep.manager.logs.ClusterLogReader;
+import io.skep.manager.logs.LogBroker;
+import io.skep.manager.logs.LogBrokerService;
+import io.skep.manager.logs.LogRelayService;
+import io.skep.manager.relay.ClusterRegistryService;
+import io.skep.manager.relay.NodeCallBroker;
+import io.skep.manager.relay.NodeCallRelayService;
+import io.skep.manager.relay.NodeCallsService;
+import io.skep.manager.relay.PullCoordinator;
+import io.skep.manager.rpc.AuthorizationInterceptor;
+import io.skep.manager.rpc.HealthService;
+import io.skep.manager.rpc.ManagerEnvironment;
+import io.skep.manager.rpc.NodeWatch;
+import io.skep.manager.rpc.VersionWatch;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Consensus.Leadership;
@@ -24,30 +52,30 @@ import org.slf4j.LoggerFactory;
 /**
  * A manager without sockets, files or keys: its gRPC services, command routing and leader logic.
  *
- * <p>All external dependencies come from {@link ManagerPorts}. Nothing here blocks, starts a thread, or uses its own
- * clock or random source: deferred work goes to the executors, and slow operations return futures. The same classes
+ * <p>All external dependencies come from {@link ManagerEnvironment}. Nothing here blocks, starts a thread, or uses its
+ * own clock or random source: deferred work goes to the executors, and slow operations return futures. The same classes
  * therefore run multi-threaded in a {@link Manager} and single-threaded under virtual time in the simulation.
  *
- * <p>Services identify the caller by the call attribute {@link Caller#ATTRIBUTE}.
+ * <p>Services identify the caller by the call attribute {@code RpcCaller.ATTRIBUTE}.
  */
 public final class ControlPlane implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
 
-    private final ManagerPorts ports;
+    private final ManagerEnvironment ports;
     private final VersionWatch versions;
     private final NodeWatch nodes;
     private final LogBroker logs;
-    private final NodeCalls calls;
+    private final NodeCallBroker calls;
     private final LeaderRuntime runtime;
     private final CommandRouter router;
     private final Dispatcher dispatcher;
-    private final DuplicateNodes duplicates;
-    private final SessionReports sessionReports;
-    private final ManagerWatch managerWatch;
+    private final DuplicateNodeDetector duplicates;
+    private final SessionReporter sessionReports;
+    private final ManagerFailureDetector managerWatch;
     private final StatusReports statuses;
     private final ManagerList managers;
-    private final Participation participation;
-    private final Authorization authorization;
+    private final ClusterJoiner participation;
+    private final AuthorizationInterceptor authorization;
     private final List<ServerServiceDefinition> services;
 
     /**
@@ -56,41 +84,43 @@ public final class ControlPlane implements AutoCloseable {
      * @param clusterId the cluster whose certificates it trusts
      * @param address the host:port advertised to nodes and other managers
      */
-    public ControlPlane(ManagerPorts ports, String clusterId, String address) {
+    public ControlPlane(ManagerEnvironment ports, String clusterId, String address) {
         this.ports = ports;
         this.versions = new VersionWatch(ports.store());
         this.nodes = new NodeWatch(ports.store(), ports.executor());
         this.logs = new LogBroker(ports.store(), ports.executor());
-        this.calls = new NodeCalls(ports);
+        this.calls = new NodeCallBroker(ports);
         this.runtime = new LeaderRuntime(ports);
         this.router = new CommandRouter(ports, versions, runtime);
         this.managers = new ManagerList(ports, address, this::managersChanged);
-        this.dispatcher = new Dispatcher(ports, managers::current, this::lost);
-        this.duplicates = new DuplicateNodes(ports, dispatcher, router);
-        this.sessionReports =
-                new SessionReports(ports, router, dispatcher::liveNodes, dispatcher::heartbeatPeriod, this::unheard);
-        this.managerWatch = new ManagerWatch(ports, router, dispatcher::silenceMax);
+        this.dispatcher = new Dispatcher(ports, managers::current, this::onNodeLost);
+        this.duplicates = new DuplicateNodeDetector(ports, dispatcher, router);
+        this.sessionReports = new SessionReporter(
+                ports, router, dispatcher::liveNodes, dispatcher::heartbeatPeriod, this::onSessionReportFailed);
+        this.managerWatch = new ManagerFailureDetector(ports, router, dispatcher::unreachableTimeout);
         this.statuses = new StatusReports(ports, router, dispatcher::drop);
-        this.participation = new Participation(ports, router, address);
-        this.authorization = new Authorization(clusterId, ports.store()::state);
+        this.participation = new ClusterJoiner(ports, router, address);
+        this.authorization = new AuthorizationInterceptor(clusterId, ports.store()::state);
         this.services = List.of(
-                guarded(new RootCertificateService(ports.store()::state)),
-                guarded(new NodeCertificateService(ports.store()::state, router, nodes, ports.ids())),
-                guarded(new DispatcherService(ports, dispatcher, duplicates, statuses, router)::definition),
-                guarded(duplicates),
-                guarded(new NetworkAttachmentService(ports.store()::state, router, ports.ids())),
-                guarded(new LogBrokerService(logs)),
-                guarded(new LogRelayService(logs)),
-                guarded(new NodeCallsService(calls)),
-                guarded(new NodeCallRelayService(calls)),
-                guarded(new ClusterRegistryService(calls, ports.consensus().selfId())),
-                guarded(new ImageTurns()),
-                guarded(new HealthService(() -> ports.consensus().leadership().leaderId() != null)),
-                guarded(new LeaderService(runtime, router, ports.executor())::definition));
+                withAuthorization(new RootCertificateService(ports.store()::state)),
+                withAuthorization(new NodeCertificateService(ports.store()::state, router, nodes, ports.ids())),
+                withAuthorization(new DispatcherService(ports, dispatcher, duplicates, statuses, router)::definition),
+                withAuthorization(duplicates),
+                withAuthorization(new NetworkAttachmentService(ports.store()::state, router, ports.ids())),
+                withAuthorization(new LogBrokerService(logs)),
+                withAuthorization(new LogRelayService(logs)),
+                withAuthorization(new NodeCallsService(calls)),
+                withAuthorization(new NodeCallRelayService(calls)),
+                withAuthorization(
+                        new ClusterRegistryService(calls, ports.consensus().selfId())),
+                withAuthorization(new PullCoordinator()),
+                withAuthorization(
+                        new HealthService(() -> ports.consensus().leadership().leaderId() != null)),
+                withAuthorization(new LeaderService(runtime, router, ports.executor())::definition));
     }
 
     private void membersChanged() {
-        managers.check();
+        managers.refresh();
         managerWatch.check();
     }
 
@@ -103,13 +133,13 @@ public final class ControlPlane implements AutoCloseable {
      * manager. Also requests membership again: this manager may have been removed, and even re-added, while it was
      * partitioned, and would not be notified.
      */
-    private void unheard() {
-        dispatcher.endSessions();
-        participation.askAgain();
+    private void onSessionReportFailed() {
+        dispatcher.closeAllSessions();
+        participation.rejoin();
     }
 
-    private void lost(String nodeId) {
-        sessionReports.lost(nodeId);
+    private void onNodeLost(String nodeId) {
+        sessionReports.reportLost(nodeId);
     }
 
     /** Returns the hosts that were rejected lately as copies of a node. */
@@ -118,12 +148,12 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /** Returns the watch for node changes. */
-    NodeWatch nodes() {
+    NodeWatch nodeWatch() {
         return nodes;
     }
 
     /** Wraps a service with authorization. */
-    ServerServiceDefinition guarded(BindableService service) {
+    ServerServiceDefinition withAuthorization(BindableService service) {
         return ServerInterceptors.intercept(service, authorization);
     }
 
@@ -174,24 +204,24 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /** Returns the newest state that this manager has. */
-    public ClusterState local() {
+    public ClusterState localState() {
         return ports.store().state();
     }
 
     /**
      * Runs a command on the leader, once, across leader changes.
      *
-     * @return completed when {@link #local()} holds the effect; fails with {@link CommandException}: why it was
+     * @return completed when {@link #localState()} holds the effect; fails with {@link CommandException}: why it was
      *     refused, or UNAVAILABLE when there was no leader in time
      */
-    public CompletableFuture<Executed> execute(Command command) {
+    public CompletableFuture<CommittedResult> execute(Command command) {
         return router.execute(command);
     }
 
     /** Tells the leader that the node of this manager is gone, so that its tasks run elsewhere at once. */
-    CompletableFuture<Executed> leave() {
+    CompletableFuture<CommittedResult> reportOwnNodeDown() {
         String self = ports.consensus().selfId();
-        dispatcher.forget(self);
+        dispatcher.closeSessionOf(self);
         return router.execute(Command.newBuilder()
                 .setRequestId(ports.ids().nextId())
                 .setReportSessions(
@@ -219,7 +249,8 @@ public final class ControlPlane implements AutoCloseable {
                 .setSelector(selector)
                 .setOptions(options)
                 .build();
-        return router.read().thenApply(state -> LogReader.start(subscription, state, logs, ports, onMessage, onEnd));
+        return router.read()
+                .thenApply(state -> ClusterLogReader.start(subscription, state, logs, ports, onMessage, onEnd));
     }
 
     /** Closes all sessions and calls. The owner closes the log, the executors and the connections. */

@@ -7,13 +7,28 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.netty.channel.EventLoopGroup;
 import io.skep.certs.CredentialException;
-import io.skep.certs.NodeIdentity;
-import io.skep.certs.PeerClock;
+import io.skep.certs.swarm.NodeIdentity;
+import io.skep.certs.swarm.PeerClock;
 import io.skep.common.NodeCondition;
-import io.skep.control.CommandException;
-import io.skep.control.FeatureGate;
-import io.skep.control.IdSource;
+import io.skep.control.command.FeatureGate;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.IdSource;
 import io.skep.manager.ManagerSettings.Start;
+import io.skep.manager.ca.CertificateSigner;
+import io.skep.manager.leader.CommandRouter;
+import io.skep.manager.leader.CommittedResult;
+import io.skep.manager.relay.BlobRelay;
+import io.skep.manager.relay.NodeCaller;
+import io.skep.manager.rpc.CallerIdentityFilter;
+import io.skep.manager.rpc.Causes;
+import io.skep.manager.rpc.ConnectionLiveness;
+import io.skep.manager.rpc.GrpcRaftTransport;
+import io.skep.manager.rpc.ManagerEnvironment;
+import io.skep.manager.rpc.ManagerTls;
+import io.skep.manager.rpc.NettyPeerChannels;
+import io.skep.manager.rpc.NetworkTransport;
+import io.skep.manager.rpc.TcpLivenessMonitor;
+import io.skep.manager.rpc.VirtualThreadScheduler;
 import io.skep.raft.RaftLimits;
 import io.skep.raft.RaftSettings;
 import io.skep.store.ClusterState;
@@ -56,9 +71,10 @@ import org.slf4j.LoggerFactory;
  * leader as commands. A leader change therefore affects a node only if the old leader held its session.
  */
 public final class Manager implements ClusterAccess, AutoCloseable {
-    /** The fix for {@link #isolationAfterMove}. */
-    public static final String MOVED_FIX = "make the managers' host names resolve, or list their new addresses under"
-            + " \"swarm-managers\" in daemon.json and restart skepd";
+    /** The fix for {@link #isolationAfterAddressChange}. */
+    public static final String ADDRESS_CHANGE_FIX =
+            "make the managers' host names resolve, or list their new addresses under"
+                    + " \"swarm-managers\" in daemon.json and restart skepd";
 
     private static final Logger LOG = LoggerFactory.getLogger(Manager.class);
     private static final int INBOUND_BYTES_MAX = 4 << 20;
@@ -67,17 +83,17 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     private static final int WINDOW_BYTES = 1 << 20;
 
     private static final NetworkTransport NETWORK = NetworkTransport.best();
-    private static final Duration HANDOVER = Duration.ofSeconds(3);
-    private static final Duration DISK_PATIENCE = Duration.ofSeconds(4);
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration DISK_FAILURE_TIMEOUT = Duration.ofSeconds(4);
 
     private final ManagerSettings settings;
     private final NodeIdentity self;
     private final Store store = new Store();
     private final EventLoopGroup eventLoops;
-    private final VirtualThreads executor = new VirtualThreads("skep-timer");
+    private final VirtualThreadScheduler executor = new VirtualThreadScheduler("skep-timer");
     private final ScheduledThreadPoolExecutor control = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("skep-control").daemon().factory());
-    private final NettyPeers peers;
+    private final NettyPeerChannels peers;
     private final GrpcRaftTransport transport;
     private final RaftConsensus consensus;
     private final ControlPlane plane;
@@ -88,14 +104,14 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         this.settings = settings;
         this.self = self;
         this.eventLoops = NETWORK.eventLoops(2, "skep-net");
-        this.peers = new NettyPeers(settings.identity(), eventLoops, executor);
+        this.peers = new NettyPeerChannels(settings.identity(), eventLoops, executor);
         this.transport = new GrpcRaftTransport(peers);
         this.consensus = openLog();
         IdSource ids = new RandomIds();
         InstantSource clock = settings.identity().clock();
         control.setRemoveOnCancelPolicy(true);
         this.plane = new ControlPlane(
-                new ManagerPorts(
+                new ManagerEnvironment(
                         consensus,
                         store,
                         ids,
@@ -109,7 +125,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 settings.advertiseAddress());
         this.signer = new CertificateSigner(consensus, store, plane::execute, ids, clock);
         NettyServerBuilder listener = NettyServerBuilder.forAddress(settings.listenAddress());
-        this.server = listener.addTransportFilter(new CallerFilter(watchLinks(listener), clock))
+        this.server = listener.addTransportFilter(new CallerIdentityFilter(monitorConnections(listener), clock))
                 .bossEventLoopGroup(eventLoops)
                 .workerEventLoopGroup(eventLoops)
                 .sslContext(ManagerTls.server(settings.identity()))
@@ -118,17 +134,18 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 .permitKeepAliveTime(1, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .directExecutor()
-                .intercept(PeerClock.sending(clock))
+                .intercept(PeerClock.serverInterceptor(clock))
                 .addServices(plane.services())
-                .addService(plane.guarded(transport))
-                .addService(plane.guarded(new ImageCarrier(store::state, consensus, this::nodeCaller, executor)))
+                .addService(plane.withAuthorization(transport))
+                .addService(plane.withAuthorization(new BlobRelay(store::state, consensus, this::nodeCaller, executor)))
                 .build();
     }
 
     /** Detects dead connections through TCP keepalive or, without epoll, through gRPC pings, which cost more. */
-    private static Function<InetSocketAddress, @Nullable Link> watchLinks(NettyServerBuilder listener) {
+    private static Function<InetSocketAddress, @Nullable ConnectionLiveness> monitorConnections(
+            NettyServerBuilder listener) {
         if (NETWORK == NetworkTransport.EPOLL) {
-            KernelLinks links = new KernelLinks(Deadline.getSystemTicker());
+            TcpLivenessMonitor links = new TcpLivenessMonitor(Deadline.getSystemTicker());
             links.watch(listener);
             return links::from;
         }
@@ -160,7 +177,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
             manager.begin();
             return manager;
         } catch (IOException | RuntimeException e) {
-            manager.end();
+            manager.abort();
             throw e;
         }
     }
@@ -192,7 +209,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         store.watch(signer::committed);
         consensus.onLeadership(changed -> signer.leadershipChanged());
         signer.leadershipChanged();
-        var _ = plane.ready().whenComplete((ready, failure) -> peers.forget(NodeIdentity.MANAGER_NAME));
+        var _ = plane.ready().whenComplete((ready, failure) -> peers.disconnect(NodeIdentity.MANAGER_NAME));
         plane.start(settings.start());
     }
 
@@ -247,9 +264,9 @@ public final class Manager implements ClusterAccess, AutoCloseable {
      * @return false on timeout; the manager keeps trying
      * @throws CommandException if the cluster rejects it
      */
-    public boolean awaitReady(Duration patience) throws InterruptedException {
+    public boolean awaitReady(Duration timeout) throws InterruptedException {
         try {
-            plane.ready().get(patience.toNanos(), TimeUnit.NANOSECONDS);
+            plane.ready().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             return true;
         } catch (TimeoutException e) {
             return false;
@@ -267,29 +284,29 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     }
 
     @Override
-    public ClusterState local() {
-        return plane.local();
+    public ClusterState localState() {
+        return plane.localState();
     }
 
     @Override
     public CommandResult execute(Command command) {
         // The leader checks too, unless it is of a release without feature levels.
         try {
-            requireSupported(local(), command);
+            requireSupported(localState(), command);
         } catch (CommandException _) {
             requireSupported(read(), command);
         }
-        CompletableFuture<Executed> answer = plane.execute(command);
+        CompletableFuture<CommittedResult> answer = plane.execute(command);
         if (consensus.members().size() == 1) {
-            giveUpIfDiskFails(answer);
+            failFastOnDiskFailure(answer);
         }
         return awaitLeader(answer).result();
     }
 
     /** The only manager need not wait for another leader, only for a few retries of its own disk. */
-    private void giveUpIfDiskFails(CompletableFuture<Executed> answer) {
+    private void failFastOnDiskFailure(CompletableFuture<CommittedResult> answer) {
         try {
-            answer.get(DISK_PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+            answer.get(DISK_FAILURE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             if (consensus.diskFailure().isPresent()) {
                 answer.completeExceptionally(noLeader());
@@ -315,14 +332,15 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 .diskFailure()
                 .map(reason -> "failed to write the Raft log in " + settings.raftDirectory() + ": " + reason
                         + "; free space on that disk or repair it, and this manager resumes automatically")
-                .or(() -> isolationAfterMove()
-                        .map(cause -> "The swarm does not have a leader. This manager's " + cause + "; " + MOVED_FIX))
+                .or(() -> isolationAfterAddressChange()
+                        .map(cause -> "The swarm does not have a leader. This manager's " + cause + "; "
+                                + ADDRESS_CHANGE_FIX))
                 .map(text -> new CommandException(CommandException.Code.UNAVAILABLE, text))
                 .orElseGet(CommandRouter::noLeader);
     }
 
     /** Describes the situation if this manager has a new address and no leader, as when all managers have moved. */
-    public Optional<String> isolationAfterMove() {
+    public Optional<String> isolationAfterAddressChange() {
         List<Member> members = consensus.members();
         List<String> unreachable = members.stream()
                 .filter(member -> !member.nodeId().equals(nodeId()) && !member.reachable())
@@ -388,7 +406,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         InetAddress own =
                 listening.getAddress().isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : listening.getAddress();
         String address = HostAndPort.fromParts(own.getHostAddress(), port()).toString();
-        return new NodeCaller(peers, plane.nodes(), self.nodeId(), address);
+        return new NodeCaller(peers, plane.nodeWatch(), self.nodeId(), address);
     }
 
     /**
@@ -396,8 +414,8 @@ public final class Manager implements ClusterAccess, AutoCloseable {
      *
      * @throws CommandException if no leader accepts the report in time
      */
-    public void reportOwnNodeGone() {
-        await(plane.leave());
+    public void reportOwnNodeDown() {
+        await(plane.reportOwnNodeDown());
     }
 
     /** Stops gracefully, after transferring leadership if another manager can take it. */
@@ -405,18 +423,18 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     public void close() {
         if (consensus.leadership().ready() && consensus.members().size() > 1) {
             try {
-                consensus.transferLeadership().get(HANDOVER.toNanos(), TimeUnit.NANOSECONDS);
+                consensus.transferLeadership().get(TRANSFER_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
             } catch (ExecutionException | TimeoutException e) {
                 LOG.warn("raft: failed to transfer leadership: {}", Causes.message(e));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }
-        end();
+        abort();
     }
 
     /** Stops at once, as a crash would: for a manager that cannot reach another one to transfer leadership to. */
-    public void end() {
+    public void abort() {
         plane.close();
         server.shutdownNow();
         signer.close();

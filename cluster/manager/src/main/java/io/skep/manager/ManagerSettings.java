@@ -1,6 +1,6 @@
 package io.skep.manager;
 
-import io.skep.certs.TlsIdentity;
+import io.skep.certs.tls.TlsIdentity;
 import io.skep.raft.KeyRing;
 import io.skep.raft.RaftTiming;
 import io.skep.wire.InitCluster;

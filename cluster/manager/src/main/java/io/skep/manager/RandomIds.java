@@ -1,7 +1,7 @@
 package io.skep.manager;
 
 import io.skep.certs.Identifiers;
-import io.skep.control.IdSource;
+import io.skep.control.model.IdSource;
 import java.security.SecureRandom;
 
 /** Generates cryptographically secure IDs and random bytes. Thread-safe. */

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.skep.control.CommandException;
+import io.skep.control.model.CommandException;
+import io.skep.manager.FakeDockerWorker.Received;
 import io.skep.manager.ManagerSettings.Start;
-import io.skep.manager.StockWorker.Received;
 import io.skep.store.Consensus;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.Command;
@@ -61,13 +61,13 @@ class ClusterTest {
     }
 
     @Test
-    void anyManagerAnswersWithWhatAnyOtherAcknowledged() {
+    void readsAreLinearizableOnEveryManager() {
         List<Manager> managers = List.of(first, second, third);
         for (int i = 0; i < 9; i++) {
             Manager writer = managers.get(i % 3);
             writer.execute(config("c" + i));
             // Whoever wrote sees it at once, all others as soon as they ask for certain.
-            assertThat(writer.local().configs().byName("c" + i)).isNotNull();
+            assertThat(writer.localState().configs().byName("c" + i)).isNotNull();
             assertThat(managers.get((i + 1) % 3).read().configs().byName("c" + i))
                     .isNotNull();
         }
@@ -79,7 +79,7 @@ class ClusterTest {
     }
 
     @Test
-    void refusalsOfTheLeaderReachTheCallerUnchanged() {
+    void forwardsLeaderErrorsUnchanged() {
         third.execute(config("same"));
         assertThatThrownBy(() -> second.execute(config("same"))).isInstanceOfSatisfying(CommandException.class, e -> {
             assertThat(e.code()).isEqualTo(CommandException.Code.ALREADY_EXISTS);
@@ -88,7 +88,7 @@ class ClusterTest {
     }
 
     @Test
-    void aRequestThatIsRepeatedElsewhereHasOneEffect() {
+    void deduplicatesRequestRetriedOnAnotherManager() {
         Command command = config("once");
         CommandResult made = first.execute(command);
         assertThat(second.execute(command).getConfig().getId())
@@ -99,7 +99,7 @@ class ClusterTest {
     }
 
     @Test
-    void whatWasAcknowledgedIsThereAfterTheLeaderCrashed() throws Exception {
+    void acknowledgedWritesSurviveLeaderCrash() throws Exception {
         Manager leader = leader();
         List<Manager> others =
                 cluster.running.values().stream().filter(m -> m != leader).toList();
@@ -146,7 +146,7 @@ class ClusterTest {
                 .filter(m -> m != leader)
                 .findFirst()
                 .orElseThrow();
-        try (StockWorker worker = new StockWorker(cluster.address(follower), cluster.root.trustRoot())) {
+        try (FakeDockerWorker worker = new FakeDockerWorker(cluster.address(follower), cluster.root.trustRoot())) {
             worker.join(TestCluster.workerToken(follower));
             Received<SessionMessage> session = worker.session("");
             SessionMessage message = session.next();
@@ -165,8 +165,8 @@ class ClusterTest {
     }
 
     @Test
-    void nodesLearnOfManagersThatComeAndGo() throws Exception {
-        try (StockWorker worker = new StockWorker(cluster.address(first), cluster.root.trustRoot())) {
+    void nodesReceiveManagerListChanges() throws Exception {
+        try (FakeDockerWorker worker = new FakeDockerWorker(cluster.address(first), cluster.root.trustRoot())) {
             worker.join(TestCluster.workerToken(first));
             Received<SessionMessage> session = worker.session("");
             assertThat(session.next().getManagersCount()).isEqualTo(3);
@@ -179,7 +179,7 @@ class ClusterTest {
     }
 
     @Test
-    void aDemotedLeaderHandsOverLeavesAndBecomesAWorker() throws Exception {
+    void demotedLeaderTransfersLeadershipAndBecomesWorker() throws Exception {
         Manager leader = leader();
         Manager other = cluster.running.values().stream()
                 .filter(m -> m != leader)
@@ -194,7 +194,7 @@ class ClusterTest {
     }
 
     @Test
-    void aManagerComesBackOnAnotherAddress() throws Exception {
+    void managerRejoinsWithNewAddress() throws Exception {
         Manager moved = cluster.running.values().stream()
                 .filter(m -> m != leader())
                 .findFirst()
@@ -214,9 +214,9 @@ class ClusterTest {
     }
 
     @Test
-    void aManagerThatStopsHasToldItsNodesWhereTheOthersMovedTo() throws Exception {
+    void stoppingManagerSendsCurrentManagerAddresses() throws Exception {
         TestCluster.Member before = cluster.member(third);
-        try (StockWorker worker = new StockWorker(cluster.address(second), cluster.root.trustRoot())) {
+        try (FakeDockerWorker worker = new FakeDockerWorker(cluster.address(second), cluster.root.trustRoot())) {
             worker.join(TestCluster.workerToken(second));
             Received<SessionMessage> session = worker.session("");
             cluster.crash(third);
@@ -251,7 +251,7 @@ class ClusterTest {
     }
 
     @Test
-    void aManagerThatClosesHandsOver() throws Exception {
+    void transfersLeadershipOnClose() throws Exception {
         Manager leader = leader();
         cluster.running.remove(leader.nodeId());
         leader.close();

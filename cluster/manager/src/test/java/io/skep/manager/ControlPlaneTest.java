@@ -3,9 +3,12 @@ package io.skep.manager;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.skep.certs.RootCertificateAuthority;
-import io.skep.control.CommandException;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.control.model.CommandException;
 import io.skep.manager.ManagerSettings.Start;
+import io.skep.manager.leader.CommandRouter;
+import io.skep.manager.leader.CommittedResult;
+import io.skep.manager.rpc.PeerProbe;
 import io.skep.store.Store;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
@@ -33,14 +36,14 @@ class ControlPlaneTest {
     private final VirtualTime time = new VirtualTime();
     private final Store store = new Store();
     private final LocalConsensus log = new LocalConsensus(SELF, "127.0.0.1:1", store);
-    private PeerProbe.Answer answer = PeerProbe.Answer.ACCEPTED;
+    private PeerProbe.Result answer = PeerProbe.Result.ACCEPTED;
     private final ControlPlane plane = new ControlPlane(
-            time.ports(log, store, ids, address -> CompletableFuture.completedFuture(answer)),
+            time.environment(log, store, ids, address -> CompletableFuture.completedFuture(answer)),
             "cluster",
             "127.0.0.1:1");
 
     @BeforeEach
-    void begin() throws Exception {
+    void setUp() throws Exception {
         Cluster.Builder cluster = Cluster.newBuilder().setId("cluster");
         cluster.getRootCaBuilder()
                 .setCaCert(RootCertificateAuthority.create(Instant.now()).certificatePem());
@@ -53,23 +56,23 @@ class ControlPlaneTest {
     }
 
     @Test
-    void aCommandIsDoneWithoutTimePassing() {
-        CompletableFuture<Executed> answer = plane.execute(config("a"));
+    void runsCommandWithoutDelay() {
+        CompletableFuture<CommittedResult> answer = plane.execute(config("a"));
         time.settle();
         assertThat(answer).isCompleted();
-        assertThat(plane.local().configs().byName("a"))
+        assertThat(plane.localState().configs().byName("a"))
                 .isEqualTo(answer.resultNow().result().getConfig());
     }
 
     @Test
-    void aCommandWaitsForALeaderAndIsDoneOnce() {
+    void commandWaitsForLeaderAndRunsOnce() {
         log.depose(false);
         Command command = config("a");
-        CompletableFuture<Executed> answer = plane.execute(command);
-        CompletableFuture<Executed> again = plane.execute(command);
-        time.pass(CommandRouter.PATIENCE.minusMillis(1));
+        CompletableFuture<CommittedResult> answer = plane.execute(command);
+        CompletableFuture<CommittedResult> again = plane.execute(command);
+        time.advance(CommandRouter.LEADER_TIMEOUT.minusMillis(1));
         assertThat(answer).isNotDone();
-        log.lead();
+        log.becomeLeader();
         time.settle();
         assertThat(answer).isCompleted();
         assertThat(again.resultNow().result().getConfig().getId())
@@ -77,81 +80,81 @@ class ControlPlaneTest {
     }
 
     @Test
-    void withoutALeaderACommandFailsWhenPatienceEnds() {
+    void commandTimesOutWithoutLeader() {
         log.depose(false);
-        CompletableFuture<Executed> answer = plane.execute(config("a"));
-        time.pass(Duration.ofSeconds(1));
+        CompletableFuture<CommittedResult> answer = plane.execute(config("a"));
+        time.advance(Duration.ofSeconds(1));
         CompletableFuture<?> later = plane.read();
-        time.pass(CommandRouter.PATIENCE.minusSeconds(1));
+        time.advance(CommandRouter.LEADER_TIMEOUT.minusSeconds(1));
         assertThat(answer.state()).isEqualTo(Future.State.FAILED);
         assertThat(answer.exceptionNow())
                 .isInstanceOfSatisfying(
                         CommandException.class, e -> assertThat(e.code()).isEqualTo(CommandException.Code.UNAVAILABLE));
         assertThat(later).isNotDone();
-        time.pass(Duration.ofSeconds(1));
+        time.advance(Duration.ofSeconds(1));
         assertThat(later).isCompletedExceptionally();
     }
 
     @Test
-    void anAnswerThatTheLogNeverGivesIsNotWaitedForLonger() {
+    void commandTimesOutWhenNeverCommitted() {
         log.hold();
-        CompletableFuture<Executed> answer = plane.execute(config("a"));
-        time.pass(CommandRouter.PATIENCE);
+        CompletableFuture<CommittedResult> answer = plane.execute(config("a"));
+        time.advance(CommandRouter.LEADER_TIMEOUT);
         assertThat(answer).isCompletedExceptionally();
     }
 
     @Test
-    void aSilentNodeIsFoundOutThoughTheClockWasSetBack() {
+    void detectsUnreachableNodeAfterClockIsSetBack() {
         join("worker", "another");
         assertThat(state("worker")).isEqualTo(NodeStatus.State.READY);
         time.skew = Duration.ofHours(-1);
-        time.pass(Duration.ofSeconds(30));
+        time.advance(Duration.ofSeconds(30));
         assertThat(state("worker")).isEqualTo(NodeStatus.State.DOWN);
     }
 
     @Test
-    void theMachineOfAnotherManagerIsLostWhenItStaysSilent() {
+    void marksUnreachableManagerDown() {
         join("another", "another");
         join("worker", "another");
-        log.another("another", false);
+        log.addPeer("another", false);
         // It hangs, as far as its kernel tells.
-        time.pass(Duration.ofSeconds(2));
-        answer = PeerProbe.Answer.NONE;
-        time.pass(Duration.ofSeconds(3));
-        answer = PeerProbe.Answer.ACCEPTED;
-        time.pass(Duration.ofMillis(500));
-        answer = PeerProbe.Answer.NONE;
-        time.pass(Duration.ofSeconds(3));
+        time.advance(Duration.ofSeconds(2));
+        answer = PeerProbe.Result.NONE;
+        time.advance(Duration.ofSeconds(3));
+        answer = PeerProbe.Result.ACCEPTED;
+        time.advance(Duration.ofMillis(500));
+        answer = PeerProbe.Result.NONE;
+        time.advance(Duration.ofSeconds(3));
         assertThat(state("another")).isEqualTo(NodeStatus.State.READY);
-        time.pass(Duration.ofMillis(500));
+        time.advance(Duration.ofMillis(500));
         assertThat(state("another")).isEqualTo(NodeStatus.State.DOWN);
         assertThat(state("worker")).isEqualTo(NodeStatus.State.READY);
     }
 
     @Test
-    void aManagerThatIsStartedAgainHasASecondMore() {
+    void givesRestartingManagerOneMoreSecond() {
         join("another", "another");
-        answer = PeerProbe.Answer.REFUSED;
-        log.another("another", false);
-        time.pass(Duration.ofSeconds(4));
+        answer = PeerProbe.Result.REFUSED;
+        log.addPeer("another", false);
+        time.advance(Duration.ofSeconds(4));
         assertThat(state("another")).isEqualTo(NodeStatus.State.READY);
-        time.pass(Duration.ofMillis(500));
+        time.advance(Duration.ofMillis(500));
         assertThat(state("another")).isEqualTo(NodeStatus.State.DOWN);
     }
 
     @Test
-    void whenNothingHappensFewTasksWait() {
+    void schedulesFewTimersWhenIdle() {
         for (int i = 0; i < 1000; i++) {
             execute(config("config" + i));
         }
-        time.pass(Duration.ofMinutes(1));
+        time.advance(Duration.ofMinutes(1));
         assertThat(time.tasks()).isLessThan(10);
     }
 
     @Test
-    void aCallThatComesAfterTheEndFailsAtOnce() {
+    void callAfterCloseFailsImmediately() {
         log.depose(false);
-        CompletableFuture<Executed> waiting = plane.execute(config("a"));
+        CompletableFuture<CommittedResult> waiting = plane.execute(config("a"));
         plane.close();
         assertThat(waiting).isCompletedExceptionally();
         assertThat(plane.execute(config("b"))).isCompletedExceptionally();
@@ -162,7 +165,7 @@ class ControlPlaneTest {
         execute(command()
                 .setRequestCertificate(RequestCertificate.newBuilder()
                         .setCsr(ByteString.copyFromUtf8("request"))
-                        .setToken(Objects.requireNonNull(plane.local().cluster())
+                        .setToken(Objects.requireNonNull(plane.localState().cluster())
                                 .getRootCa()
                                 .getJoinTokens()
                                 .getWorker())
@@ -177,13 +180,13 @@ class ControlPlaneTest {
     }
 
     private NodeStatus.State state(String nodeId) {
-        return Objects.requireNonNull(plane.local().nodes().get(nodeId))
+        return Objects.requireNonNull(plane.localState().nodes().get(nodeId))
                 .getStatus()
                 .getState();
     }
 
     private void execute(Command command) {
-        CompletableFuture<Executed> answer = plane.execute(command);
+        CompletableFuture<CommittedResult> answer = plane.execute(command);
         time.settle();
         assertThat(answer).isCompleted();
     }

@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
  */
 class DeterminismTest {
     /** The production I/O classes, which the simulation replaces and which are exempt. */
-    private static final Pattern SHELL =
-            Pattern.compile("(Manager|NodeCaller|ImageCarrier|NettyPeers|GrpcRaftTransport|VirtualThreads|RandomIds"
-                    + "|CertificateSigner|CallerFilter|KernelLinks|ManagerTls|RaftConsensus)(\\$.*)?\\.class");
+    private static final Pattern SHELL = Pattern.compile(
+            "(Manager|NodeCaller|BlobRelay|NettyPeerChannels|GrpcRaftTransport|VirtualThreadScheduler|RandomIds"
+                    + "|CertificateSigner|CallerIdentityFilter|TcpLivenessMonitor|ManagerTls|RaftConsensus)(\\$.*)?\\.class");
 
     /** Class and method, as in {@code java/lang/System.nanoTime(…)}; what follows the bracket is the descriptor. */
     private static final List<Pattern> FORBIDDEN = Stream.of(
@@ -67,11 +67,11 @@ class DeterminismTest {
             "Scheduler uses java/util/IdentityHashMap.<init>()V");
 
     @Test
-    void whatIsSimulatedWaitsForNothing() throws Exception {
+    void simulatedClassesAreDeterministicAndNonBlocking() throws Exception {
         List<String> found = new ArrayList<>();
         int classes = 0;
         for (Class<?> module : List.of(ControlPlane.class, ControlLoop.class, Store.class)) {
-            for (ClassModel model : classesBeside(module)) {
+            for (ClassModel model : classesOfModule(module)) {
                 classes++;
                 inspect(model, found);
             }
@@ -95,7 +95,7 @@ class DeterminismTest {
         }
     }
 
-    private static List<ClassModel> classesBeside(Class<?> one) throws Exception {
+    private static List<ClassModel> classesOfModule(Class<?> one) throws Exception {
         URI location = one.getProtectionDomain().getCodeSource().getLocation().toURI();
         Path path = Path.of(location);
         if (Files.isDirectory(path)) {

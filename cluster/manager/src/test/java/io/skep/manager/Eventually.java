@@ -6,12 +6,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Waits until a manager's state satisfies a condition, checking after each commit. */
-final class Eventually {
+public final class Eventually {
     private static final int PATIENCE_SECONDS = 20;
 
     private Eventually() {}
 
-    static <T> T get(Manager manager, Supplier<T> value, Predicate<T> wanted) throws Exception {
+    public static <T> T get(Manager manager, Supplier<T> value, Predicate<T> wanted) throws Exception {
         CountDownLatch reached = new CountDownLatch(1);
         try (AutoCloseable watch = manager.watch(commit -> {
             if (wanted.test(value.get())) {

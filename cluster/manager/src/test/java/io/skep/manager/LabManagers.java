@@ -1,7 +1,7 @@
 package io.skep.manager;
 
 import com.google.protobuf.TextFormat;
-import io.skep.control.CommandException;
+import io.skep.control.model.CommandException;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.EndpointSpec;

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * A single-node log whose commits a test can delay and whose leadership it can revoke. Applies entries on the thread
  * that releases them.
  */
-final class LocalConsensus implements Consensus {
+public final class LocalConsensus implements Consensus {
     private record Held(ByteString entry, CompletableFuture<Long> outcome) {}
 
     private final StateMachine machine;
@@ -28,12 +28,12 @@ final class LocalConsensus implements Consensus {
     private final CompletableFuture<Void> confirmation = new CompletableFuture<>();
     private final CountDownLatch readWaits = new CountDownLatch(1);
     private long index;
-    final List<String> removed = new ArrayList<>();
-    List<Member> members;
+    public final List<String> removed = new ArrayList<>();
+    public List<Member> members;
 
     private final List<Runnable> memberListeners = new ArrayList<>();
 
-    LocalConsensus(String selfId, String address, StateMachine machine) {
+    public LocalConsensus(String selfId, String address, StateMachine machine) {
         this.machine = machine;
         this.selfId = selfId;
         this.leadership = new Leadership(1, selfId, true);
@@ -78,12 +78,12 @@ final class LocalConsensus implements Consensus {
     }
 
     /** Keeps what is proposed from now on. */
-    synchronized void hold() {
+    public synchronized void hold() {
         holding = true;
     }
 
     /** Waits until so many entries are kept; false when that takes too long. */
-    synchronized boolean awaitHeld(int count) throws InterruptedException {
+    public synchronized boolean awaitHeld(int count) throws InterruptedException {
         long deadline = System.nanoTime() + 10_000_000_000L;
         while (held.size() < count) {
             long left = (deadline - System.nanoTime()) / 1_000_000;
@@ -96,13 +96,13 @@ final class LocalConsensus implements Consensus {
     }
 
     /** Commits what was kept, and what comes. */
-    synchronized void release() {
+    public synchronized void release() {
         holding = false;
         apply();
     }
 
     /** Another leader takes over; what was kept is lost, or committed without its proposers hearing of it. */
-    void depose(boolean commitKept) {
+    public void depose(boolean commitKept) {
         Leadership now;
         List<Held> lost;
         synchronized (this) {
@@ -119,7 +119,7 @@ final class LocalConsensus implements Consensus {
         listeners.forEach(listener -> listener.leadershipChanged(now));
     }
 
-    void lead() {
+    public void becomeLeader() {
         Leadership now;
         synchronized (this) {
             leadership = new Leadership(leadership.term() + 1, selfId, true);
@@ -129,17 +129,17 @@ final class LocalConsensus implements Consensus {
     }
 
     /** Another leader took over, of which this manager, as after a pause, is yet to hear. */
-    synchronized void supersede() {
+    public synchronized void supersede() {
         superseded = true;
     }
 
     /** Waits until a read waits to be confirmed after {@link #supersede}; false when that takes too long. */
-    boolean awaitRead() throws InterruptedException {
+    public boolean awaitRead() throws InterruptedException {
         return readWaits.await(10, TimeUnit.SECONDS);
     }
 
     /** It hears of the other leader, which confirms the reads that waited. */
-    void noticeSuperseded() {
+    public void noticeSuperseded() {
         depose(false);
         confirmation.complete(null);
     }
@@ -167,7 +167,7 @@ final class LocalConsensus implements Consensus {
     }
 
     /** Another manager takes part, which is heard from or not. */
-    void another(String nodeId, boolean reachable) {
+    void addPeer(String nodeId, boolean reachable) {
         members = List.of(members.getFirst(), new Member(nodeId, "127.0.0.1:2", true, false, reachable));
         memberListeners.forEach(Runnable::run);
     }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PlatformsTest {
     private static final int REPLICAS = 4;
 
-    private final List<StockWorker> workers = new ArrayList<>();
+    private final List<FakeDockerWorker> workers = new ArrayList<>();
     private TestCluster cluster;
     private Manager manager;
 
@@ -38,12 +38,12 @@ class PlatformsTest {
 
     @AfterEach
     void stop() {
-        workers.forEach(StockWorker::close);
+        workers.forEach(FakeDockerWorker::close);
         cluster.close();
     }
 
     @Test
-    void tasksGoWhereTheirImageRuns() throws Exception {
+    void schedulesTasksOnMatchingPlatform() throws Exception {
         String windows = join("windows", "x86_64");
         String arm64 = join("linux", "aarch64");
         String armV7 = join("linux", "armv7l");
@@ -59,7 +59,7 @@ class PlatformsTest {
     }
 
     @Test
-    void aTaskWithoutAPlaceSaysWhy() throws Exception {
+    void unschedulableTaskReportsReason() throws Exception {
         join("windows", "x86_64");
         join("linux", "armv6l");
         create("lost", platform("linux", "arm/v7"));
@@ -73,7 +73,7 @@ class PlatformsTest {
 
     private String join(String os, String architecture) throws Exception {
         Platform told = platform(os, architecture);
-        StockWorker worker = new StockWorker(cluster.address(manager), cluster.root.trustRoot()).on(told);
+        FakeDockerWorker worker = new FakeDockerWorker(cluster.address(manager), cluster.root.trustRoot()).on(told);
         workers.add(worker);
         worker.join(TestCluster.workerToken(manager));
         worker.session("").next();
@@ -92,7 +92,7 @@ class PlatformsTest {
     private Collection<Task> await(String service, Predicate<Task> wanted) throws Exception {
         return Eventually.get(
                 manager,
-                () -> manager.local().tasks().values().stream()
+                () -> manager.localState().tasks().values().stream()
                         .filter(task -> task.getServiceAnnotations().getName().equals(service))
                         .toList(),
                 tasks -> tasks.size() == REPLICAS && tasks.stream().allMatch(wanted));

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import com.sun.management.OperatingSystemMXBean;
 import io.skep.control.ControlLoop;
-import io.skep.control.IdSource;
+import io.skep.control.model.IdSource;
+import io.skep.manager.dispatcher.AssignmentSet;
+import io.skep.manager.leader.LeaderRuntime;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Event;
@@ -71,7 +73,7 @@ import org.jspecify.annotations.Nullable;
  * one thread in virtual time.
  */
 final class ScaleBenchmark {
-    /** As {@link LeaderRuntime} and {@link StatusReports} have them. */
+    /** As {@link LeaderRuntime} and {@code StatusReports} have them. */
     private static final int COMMANDS_PER_STEP_MAX = 512;
 
     private static final int STATUSES_PER_STEP_MAX = 2000;
@@ -303,8 +305,8 @@ final class ScaleBenchmark {
         ControlLoop.Step step = current.step(transaction, now, asked);
         wake = step.nextWake();
         for (ControlLoop.Outcome outcome : step.outcomes()) {
-            if (outcome.refusal() != null) {
-                throw outcome.refusal();
+            if (outcome.error() != null) {
+                throw outcome.error();
             }
         }
         if (!transaction.isEmpty()) {
@@ -329,7 +331,7 @@ final class ScaleBenchmark {
         logBytes += bytes.size();
         largestEntry = Math.max(largestEntry, bytes.size());
         index++;
-        store.decided(bytes, transaction);
+        store.recordProposal(bytes, transaction);
         store.apply(index, bytes);
         if (follower != null) {
             long begin = cpuNanosOfThread();

@@ -2,13 +2,13 @@ package io.skep.manager;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
-import io.skep.certs.CertificateRequest;
 import io.skep.certs.CredentialException;
-import io.skep.certs.NodeCredentials;
-import io.skep.certs.NodeIdentity;
-import io.skep.certs.RootCertificateAuthority;
-import io.skep.certs.TlsIdentity;
-import io.skep.certs.TlsMaterial;
+import io.skep.certs.swarm.CertificateRequest;
+import io.skep.certs.swarm.NodeCredentials;
+import io.skep.certs.swarm.NodeIdentity;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.certs.tls.TlsIdentity;
+import io.skep.certs.tls.TlsMaterial;
 import io.skep.manager.ManagerSettings.Start;
 import io.skep.raft.KeyRing;
 import io.skep.raft.RaftTiming;
@@ -35,8 +35,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** An in-process cluster of managers on one host, with its own root CA. */
-final class TestCluster implements AutoCloseable {
-    static final RandomIds IDS = new RandomIds();
+public final class TestCluster implements AutoCloseable {
+    public static final RandomIds IDS = new RandomIds();
     private static final java.time.Duration PATIENCE = java.time.Duration.ofSeconds(20);
 
     private static final KeyRing KEYS = new KeyRing() {
@@ -56,15 +56,15 @@ final class TestCluster implements AutoCloseable {
     /** The data needed to restart one manager. */
     record Member(String nodeId, TlsIdentity identity, String address, Path directory) {}
 
-    final String clusterId = IDS.nextId();
-    final RootCertificateAuthority root = RootCertificateAuthority.create(Instant.now());
+    public final String clusterId = IDS.nextId();
+    public final RootCertificateAuthority root = RootCertificateAuthority.create(Instant.now());
     final Map<String, Manager> running = Collections.synchronizedMap(new LinkedHashMap<>());
     final Map<String, Member> members = new ConcurrentHashMap<>();
     private final Path directory;
     private final String host;
     private final Duration heartbeat;
 
-    TestCluster(Path directory, String host, java.time.Duration heartbeat) {
+    public TestCluster(Path directory, String host, java.time.Duration heartbeat) {
         this.directory = directory;
         this.host = host;
         this.heartbeat = Duration.newBuilder()
@@ -74,7 +74,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Starts the first manager. */
-    Manager bootstrap() throws Exception {
+    public Manager bootstrap() throws Exception {
         return bootstrap(freePort());
     }
 
@@ -97,12 +97,12 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Lets another manager join, with the certificate that a Skep node gets for the manager token. */
-    Manager join(Manager through) throws Exception {
+    public Manager join(Manager through) throws Exception {
         return join(through, freePort());
     }
 
     Manager join(Manager through, int port) throws Exception {
-        StockWorker joining = new StockWorker(host + ":" + through.port(), root.trustRoot()).asSkep();
+        FakeDockerWorker joining = new FakeDockerWorker(host + ":" + through.port(), root.trustRoot()).asSkep();
         try (joining) {
             joining.join(managerToken(through));
             Member member = member(joining.nodeId(), joining.identity(), port);
@@ -152,17 +152,18 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Returns an identity with a certificate of this cluster's root. */
-    TlsIdentity identity(String nodeId, NodeRole role) throws CredentialException {
+    public TlsIdentity identity(String nodeId, NodeRole role) throws CredentialException {
         return identity(root, new NodeIdentity(nodeId, role, clusterId));
     }
 
-    static TlsIdentity identity(RootCertificateAuthority root, NodeIdentity who) throws CredentialException {
+    public static TlsIdentity identity(RootCertificateAuthority root, NodeIdentity who) throws CredentialException {
         Instant now = Instant.now();
         return identity(root, who, now, now);
     }
 
     /** Returns an identity with the certificate of another time, which is good for an hour. */
-    static TlsIdentity identity(RootCertificateAuthority root, NodeIdentity who, Instant signed, Instant accepted)
+    public static TlsIdentity identity(
+            RootCertificateAuthority root, NodeIdentity who, Instant signed, Instant accepted)
             throws CredentialException {
         CertificateRequest request = CertificateRequest.generate();
         ByteString chain = root.sign(request.pem(), who, RootCertificateAuthority.MINIMUM_VALIDITY, signed);
@@ -170,15 +171,15 @@ final class TestCluster implements AutoCloseable {
         return new TlsIdentity(TlsMaterial.of(credentials), InstantSource.system());
     }
 
-    String address(Manager manager) {
+    public String address(Manager manager) {
         return host + ":" + manager.port();
     }
 
-    static String workerToken(Manager manager) {
+    public static String workerToken(Manager manager) {
         return tokens(manager).getWorker();
     }
 
-    static String managerToken(Manager manager) {
+    public static String managerToken(Manager manager) {
         return tokens(manager).getManager();
     }
 
@@ -187,11 +188,11 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Returns a node that must be there. */
-    static Node node(Manager manager, String nodeId) {
-        return Objects.requireNonNull(manager.local().nodes().get(nodeId));
+    public static Node node(Manager manager, String nodeId) {
+        return Objects.requireNonNull(manager.localState().nodes().get(nodeId));
     }
 
-    static Command.Builder command() {
+    public static Command.Builder command() {
         return Command.newBuilder().setRequestId(IDS.nextId());
     }
 
@@ -204,11 +205,11 @@ final class TestCluster implements AutoCloseable {
     /** Ends one manager as a crash would. */
     void crash(Manager manager) {
         running.remove(manager.nodeId());
-        manager.end();
+        manager.abort();
     }
 
     @Override
     public void close() {
-        running.values().forEach(Manager::end);
+        running.values().forEach(Manager::abort);
     }
 }

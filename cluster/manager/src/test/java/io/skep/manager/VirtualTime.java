@@ -1,7 +1,9 @@
 package io.skep.manager;
 
 import io.grpc.Deadline;
-import io.skep.control.IdSource;
+import io.skep.control.model.IdSource;
+import io.skep.manager.rpc.ManagerEnvironment;
+import io.skep.manager.rpc.PeerProbe;
 import io.skep.store.Consensus;
 import io.skep.store.Store;
 import java.time.Duration;
@@ -22,12 +24,12 @@ import java.util.concurrent.TimeUnit;
  * A clock and executor that advance only when the test says so. Due tasks run on the test thread, ordered by time and
  * then by submission.
  */
-final class VirtualTime extends AbstractExecutorService implements ScheduledExecutorService, InstantSource {
+public final class VirtualTime extends AbstractExecutorService implements ScheduledExecutorService, InstantSource {
     /** By how much the time of day is off. */
     Duration skew = Duration.ZERO;
 
-    private final PriorityQueue<Due> queue =
-            new PriorityQueue<>(Comparator.comparingLong(Due::at).thenComparingLong(Due::number));
+    private final PriorityQueue<ScheduledTask> queue =
+            new PriorityQueue<>(Comparator.comparingLong(ScheduledTask::at).thenComparingLong(ScheduledTask::number));
     private final Deadline.Ticker ticker = new Deadline.Ticker() {
         @Override
         public long nanoTime() {
@@ -37,7 +39,7 @@ final class VirtualTime extends AbstractExecutorService implements ScheduledExec
     private long nanos;
     private long number;
 
-    Deadline.Ticker ticker() {
+    public Deadline.Ticker ticker() {
         return ticker;
     }
 
@@ -47,8 +49,8 @@ final class VirtualTime extends AbstractExecutorService implements ScheduledExec
     }
 
     /** Returns the ports of a manager that lives in this time, and has no connection to another one. */
-    ManagerPorts ports(Consensus log, Store store, IdSource ids, PeerProbe probe) {
-        return new ManagerPorts(
+    public ManagerEnvironment environment(Consensus log, Store store, IdSource ids, PeerProbe probe) {
+        return new ManagerEnvironment(
                 log,
                 store,
                 ids,
@@ -63,10 +65,10 @@ final class VirtualTime extends AbstractExecutorService implements ScheduledExec
     }
 
     /** Lets time pass and runs all that becomes due. */
-    void pass(Duration duration) {
+    public void advance(Duration duration) {
         long end = nanos + duration.toNanos();
         while (!queue.isEmpty() && queue.peek().at() <= end) {
-            Due due = queue.remove();
+            ScheduledTask due = queue.remove();
             nanos = Math.max(nanos, due.at());
             due.run();
         }
@@ -74,17 +76,17 @@ final class VirtualTime extends AbstractExecutorService implements ScheduledExec
     }
 
     /** Runs what is due now, and what that leads to. */
-    void settle() {
-        pass(Duration.ZERO);
+    public void settle() {
+        advance(Duration.ZERO);
     }
 
     /** Returns how many tasks wait, now or for their time. */
-    int tasks() {
+    public int tasks() {
         return queue.size();
     }
 
-    private Due add(Runnable task, long at) {
-        Due due = new Due(task, at, number++);
+    private ScheduledTask add(Runnable task, long at) {
+        ScheduledTask due = new ScheduledTask(task, at, number++);
         queue.add(due);
         return due;
     }
@@ -140,13 +142,13 @@ final class VirtualTime extends AbstractExecutorService implements ScheduledExec
         return true;
     }
 
-    private final class Due implements ScheduledFuture<Object> {
+    private final class ScheduledTask implements ScheduledFuture<Object> {
         private final Runnable task;
         private final long at;
         private final long number;
         private boolean done;
 
-        Due(Runnable task, long at, long number) {
+        ScheduledTask(Runnable task, long at, long number) {
             this.task = task;
             this.at = at;
             this.number = number;

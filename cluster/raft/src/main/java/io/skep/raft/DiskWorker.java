@@ -1,11 +1,11 @@
 package io.skep.raft;
 
-import io.skep.raft.Effect.Compact;
-import io.skep.raft.Effect.DiskEffect;
-import io.skep.raft.Effect.Persist;
-import io.skep.raft.Effect.ReadChunk;
-import io.skep.raft.Effect.Rewrite;
-import io.skep.raft.Effect.WriteChunk;
+import io.skep.raft.RaftEffect.Compact;
+import io.skep.raft.RaftEffect.DiskEffect;
+import io.skep.raft.RaftEffect.Persist;
+import io.skep.raft.RaftEffect.ReadChunk;
+import io.skep.raft.RaftEffect.Rewrite;
+import io.skep.raft.RaftEffect.WriteChunk;
 import io.skep.wire.RaftLogStart;
 import io.skep.wire.RaftSnapshotMeta;
 import java.io.IOException;
@@ -15,22 +15,22 @@ import org.jspecify.annotations.Nullable;
 
 /** Executes the core's disk effects in order. Pending writes share one fsync. Not thread-safe. */
 final class DiskWorker implements AutoCloseable {
-    private final LogFiles log;
+    private final WriteAheadLog log;
     private final SnapshotFiles snapshots;
-    private final List<Input> results = new ArrayList<>();
+    private final List<RaftInput> results = new ArrayList<>();
     private long written;
     private long epoch;
     private boolean dirty;
     private long failedEpoch;
     private SnapshotFiles.@Nullable Writer receiving;
 
-    DiskWorker(LogFiles log, SnapshotFiles snapshots) {
+    DiskWorker(WriteAheadLog log, SnapshotFiles snapshots) {
         this.log = log;
         this.snapshots = snapshots;
     }
 
     /** Executes the effects and returns the resulting inputs for the core. */
-    List<Input> perform(List<DiskEffect> effects) {
+    List<RaftInput> perform(List<DiskEffect> effects) {
         for (DiskEffect effect : effects) {
             if (!(effect instanceof Persist)) {
                 sync();
@@ -44,7 +44,7 @@ final class DiskWorker implements AutoCloseable {
             }
         }
         sync();
-        List<Input> done = List.copyOf(results);
+        List<RaftInput> done = List.copyOf(results);
         results.clear();
         return done;
     }
@@ -68,7 +68,7 @@ final class DiskWorker implements AutoCloseable {
             dirty = false;
             try {
                 log.sync();
-                results.add(new Input.Persisted(written));
+                results.add(new RaftInput.Persisted(written));
             } catch (IOException e) {
                 failed(epoch, e);
             }
@@ -79,7 +79,7 @@ final class DiskWorker implements AutoCloseable {
         // What was written but not synced is cut off with the rest.
         dirty = false;
         failedEpoch = ofEpoch;
-        results.add(new Input.PersistFailed(ofEpoch, reason(e)));
+        results.add(new RaftInput.PersistFailed(ofEpoch, reason(e)));
     }
 
     private void compact(Compact compact) {
@@ -88,16 +88,16 @@ final class DiskWorker implements AutoCloseable {
             snapshots.retain(compact.snapshots());
         } catch (IOException e) {
             // Files that stay are deleted with the next snapshot.
-            results.add(new Input.CompactionFailed(reason(e)));
+            results.add(new RaftInput.CompactionFailed(reason(e)));
         }
     }
 
     private void read(ReadChunk read) {
         try (SnapshotFiles.Reader reader = snapshots.read(read.index())) {
             SnapshotFiles.Chunk chunk = reader.chunk(read.chunk());
-            results.add(new Input.ChunkRead(read.peer(), reader.meta(), read.chunk(), chunk.data(), chunk.last()));
+            results.add(new RaftInput.ChunkRead(read.peer(), reader.meta(), read.chunk(), chunk.data(), chunk.last()));
         } catch (IOException e) {
-            results.add(new Input.ChunkReadFailed(read.peer(), read.index(), reason(e)));
+            results.add(new RaftInput.ChunkReadFailed(read.peer(), read.index(), reason(e)));
         }
     }
 
@@ -105,7 +105,7 @@ final class DiskWorker implements AutoCloseable {
         RaftSnapshotMeta meta = chunk.meta();
         try {
             if (chunk.chunk() == 0) {
-                abandon();
+                abortSnapshot();
                 receiving = snapshots.begin(meta);
             }
             SnapshotFiles.Writer writer = receiving;
@@ -121,30 +121,30 @@ final class DiskWorker implements AutoCloseable {
                         .setTerm(meta.getTerm())
                         .build());
             }
-            results.add(new Input.ChunkWritten(meta, chunk.chunk(), chunk.last()));
+            results.add(new RaftInput.ChunkWritten(meta, chunk.chunk(), chunk.last()));
         } catch (IOException e) {
-            abandon();
-            results.add(new Input.ChunkWriteFailed(meta, reason(e)));
+            abortSnapshot();
+            results.add(new RaftInput.ChunkWriteFailed(meta, reason(e)));
         }
     }
 
     private void rewrite(Rewrite rewrite) {
         try {
             log.rewrite(rewrite.start(), rewrite.entries());
-            results.add(new Input.Rewritten(rewrite.ticket()));
+            results.add(new RaftInput.Rewritten(rewrite.ticket()));
         } catch (IOException e) {
-            results.add(new Input.RewriteFailed(rewrite.ticket(), reason(e)));
+            results.add(new RaftInput.RewriteFailed(rewrite.ticket(), reason(e)));
         }
     }
 
-    private void abandon() {
+    private void abortSnapshot() {
         SnapshotFiles.Writer writer = receiving;
         receiving = null;
         if (writer != null) {
             try {
                 writer.close();
             } catch (IOException e) {
-                results.add(new Input.CompactionFailed(reason(e)));
+                results.add(new RaftInput.CompactionFailed(reason(e)));
             }
         }
     }
@@ -156,7 +156,7 @@ final class DiskWorker implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        abandon();
+        abortSnapshot();
         log.close();
     }
 }

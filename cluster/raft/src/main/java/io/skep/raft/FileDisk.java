@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A real directory, locked against other processes and, on POSIX file systems, accessible only to its owner. */
-final class FileDisk implements Disk {
+final class FileDisk implements RaftDisk {
     private static final String LOCK = "lock";
     private static final boolean POSIX =
             FileSystems.getDefault().supportedFileAttributeViews().contains("posix");

@@ -1,19 +1,19 @@
 package io.skep.raft;
 
 import com.google.protobuf.ByteString;
-import io.skep.raft.Effect.Apply;
-import io.skep.raft.Effect.Compact;
-import io.skep.raft.Effect.Completed;
-import io.skep.raft.Effect.Failed;
-import io.skep.raft.Effect.LeadershipChanged;
-import io.skep.raft.Effect.Note;
-import io.skep.raft.Effect.Persist;
-import io.skep.raft.Effect.ReadChunk;
-import io.skep.raft.Effect.Restore;
-import io.skep.raft.Effect.Rewrite;
-import io.skep.raft.Effect.Send;
-import io.skep.raft.Effect.TakeSnapshot;
-import io.skep.raft.Effect.WriteChunk;
+import io.skep.raft.RaftEffect.Apply;
+import io.skep.raft.RaftEffect.Compact;
+import io.skep.raft.RaftEffect.Completed;
+import io.skep.raft.RaftEffect.Failed;
+import io.skep.raft.RaftEffect.LeadershipChanged;
+import io.skep.raft.RaftEffect.LogMessage;
+import io.skep.raft.RaftEffect.Persist;
+import io.skep.raft.RaftEffect.ReadChunk;
+import io.skep.raft.RaftEffect.Restore;
+import io.skep.raft.RaftEffect.Rewrite;
+import io.skep.raft.RaftEffect.Send;
+import io.skep.raft.RaftEffect.TakeSnapshot;
+import io.skep.raft.RaftEffect.WriteChunk;
 import io.skep.raft.RaftException.Kind;
 import io.skep.wire.RaftAppend;
 import io.skep.wire.RaftAppendAnswer;
@@ -72,9 +72,9 @@ import org.jspecify.annotations.Nullable;
  *       and retries every second. A sole voter keeps serving reads.
  * </ul>
  *
- * <p>Bounds: the in-memory log by {@link RaftLimits} (snapshots), in-flight messages by the window in {@link Peer},
- * unapplied entries passed to the state machine by {@link #APPLY_WINDOW_BYTES}, pending reads by {@link #READS_MAX} and
- * pending membership changes by {@link #CHANGES_MAX}. The caller bounds proposals.
+ * <p>Bounds: the in-memory log by {@link RaftLimits} (snapshots), in-flight messages by the window in
+ * {@link FollowerProgress}, unapplied entries passed to the state machine by {@link #APPLY_WINDOW_BYTES}, pending reads
+ * by {@link #READS_MAX} and pending membership changes by {@link #CHANGES_MAX}. The caller bounds proposals.
  */
 final class RaftCore {
     static final int READS_MAX = 10_000;
@@ -88,7 +88,7 @@ final class RaftCore {
     private static final int SNAPSHOT_FAILED_RETRY_MILLIS = 10_000;
     private static final int RETIRED_MILLIS = 5000;
     private static final int CAUGHT_UP_ENTRIES = 64;
-    private static final int STRANGERS_MAX = 64;
+    private static final int UNKNOWN_PEERS_MAX = 64;
 
     /** The Raft role of a manager. */
     enum Role {
@@ -99,15 +99,15 @@ final class RaftCore {
     }
 
     /** This manager's view of a member. */
-    record View(String nodeId, String address, boolean voter, boolean leader, boolean reachable) {}
+    record MemberView(String nodeId, String address, boolean voter, boolean leader, boolean reachable) {}
 
     private record PendingWrite(long sequence, long firstIndex) {}
 
-    private record AfterWrite(long sequence, Send send) {}
+    private record DeferredSend(long sequence, Send send) {}
 
     private record Proposal(long ticket, long index) {}
 
-    private record Handed(long index, long bytes) {}
+    private record ApplyBatch(long index, long bytes) {}
 
     /** A local read that waits for its read index, or for that index to be applied. */
     private record LocalRead(long ticket, long deadline) {}
@@ -119,15 +119,15 @@ final class RaftCore {
             String peer, long peerReadId, @Nullable LocalRead own, long round, long index) {}
 
     /** A membership change that is queued or not yet committed. */
-    private record Change(
+    private record MembershipChange(
             long ticket, String nodeId, @Nullable String address) {}
 
-    private static final class Receiving {
+    private static final class IncomingSnapshot {
         private final RaftSnapshotMeta meta;
         private int next;
         private boolean writing;
 
-        private Receiving(RaftSnapshotMeta meta) {
+        private IncomingSnapshot(RaftSnapshotMeta meta) {
             this.meta = meta;
         }
     }
@@ -140,31 +140,31 @@ final class RaftCore {
 
     private final RaftLog log;
     private long term;
-    private String vote;
+    private String votedFor;
     private long group;
     private final long incarnation;
 
     private Role role = Role.FOLLOWER;
     private @Nullable String leader;
     private long now;
-    private long commit;
-    private long handed;
+    private long commitIndex;
+    private long applyIndex;
     private long durable;
     private RaftSnapshotMeta snapshot;
 
-    private final List<Effect> effects = new ArrayList<>();
+    private final List<RaftEffect> effects = new ArrayList<>();
     private boolean hardStateDirty;
     private long unsavedFrom = Long.MAX_VALUE;
     private long sequence;
     private long epoch = 1;
     private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
-    private final ArrayDeque<AfterWrite> afterWrites = new ArrayDeque<>();
+    private final ArrayDeque<DeferredSend> afterWrites = new ArrayDeque<>();
     private final List<Send> heldForWrite = new ArrayList<>();
-    private boolean broken;
-    private boolean brokenRetrying;
-    private long brokenRetryMillis;
+    private boolean diskFailed;
+    private boolean diskRetrying;
+    private long diskRetryMillis;
 
-    private long electionMillis;
+    private long electionDeadline;
     private boolean contacted;
     private long contactMillis;
     private boolean postponed;
@@ -175,41 +175,41 @@ final class RaftCore {
     private boolean campaignByTransfer;
 
     private long leaderRound;
-    private long verified;
-    private long answeredMatch;
+    private long matchIndex;
+    private long acknowledgedMatch;
     private Set<String> unreachable = Set.of();
-    private @Nullable Receiving receiving;
+    private @Nullable IncomingSnapshot receiving;
     private boolean installing;
 
-    private final Map<String, Peer> peers = new TreeMap<>();
+    private final Map<String, FollowerProgress> peers = new TreeMap<>();
     private final Map<String, String> routes = new HashMap<>();
-    private final Map<String, String> learned = new HashMap<>();
-    private final Map<String, Long> heard = new HashMap<>();
-    private final Set<Long> strangeGroups = new HashSet<>();
+    private final Map<String, String> learnedAddresses = new HashMap<>();
+    private final Map<String, Long> lastContactMillis = new HashMap<>();
+    private final Set<Long> foreignGroups = new HashSet<>();
 
-    private long firstOwnIndex;
+    private long termStartIndex;
     private long round;
-    private long heartbeatMillis;
-    private boolean commitToTell;
+    private long heartbeatDeadline;
+    private boolean commitAdvanced;
     private final ArrayDeque<Proposal> proposals = new ArrayDeque<>();
-    private final ArrayDeque<Input.Propose> heldProposals = new ArrayDeque<>();
-    private final ArrayDeque<Change> changes = new ArrayDeque<>();
-    private final List<Change> changesInLog = new ArrayList<>();
+    private final ArrayDeque<RaftInput.Propose> heldProposals = new ArrayDeque<>();
+    private final ArrayDeque<MembershipChange> changes = new ArrayDeque<>();
+    private final List<MembershipChange> changesInLog = new ArrayList<>();
     private @Nullable String transferTarget;
     private boolean transferSent;
-    private long transferMillis;
+    private long transferDeadline;
     private final List<Long> transferTickets = new ArrayList<>();
     private final List<Long> leavingTickets = new ArrayList<>();
 
     private final List<LocalRead> newReads = new ArrayList<>();
-    private final List<LocalRead> askedReads = new ArrayList<>();
+    private final List<LocalRead> forwardedReads = new ArrayList<>();
     private long readId;
-    private long readAskedMillis;
+    private long readForwardedMillis;
     private final List<WaitingRead> waitingReads = new ArrayList<>();
     private final List<LeaderRead> leaderReads = new ArrayList<>();
 
-    private final ArrayDeque<Handed> handedWindow = new ArrayDeque<>();
-    private long handedBytes;
+    private final ArrayDeque<ApplyBatch> applyWindow = new ArrayDeque<>();
+    private long applyWindowBytes;
     /** Snapshots that the state machine has not restored yet. */
     private final Set<Long> restoring = new HashSet<>();
 
@@ -219,9 +219,9 @@ final class RaftCore {
     private final List<Long> rewriteTickets = new ArrayList<>();
     private final List<Long> rewritesRunning = new ArrayList<>();
 
-    private long toldTerm = -1;
-    private @Nullable String toldLeader;
-    private boolean toldReady;
+    private long notifiedTerm = -1;
+    private @Nullable String notifiedLeader;
+    private boolean notifiedReady;
 
     /**
      * Creates a core from the recovered state.
@@ -246,17 +246,17 @@ final class RaftCore {
         this.random = random;
         this.log = log;
         this.term = hardState.getTerm();
-        this.vote = hardState.getVote();
+        this.votedFor = hardState.getVote();
         this.group = hardState.getGroup();
         this.incarnation = hardState.getIncarnation();
         this.snapshot = snapshot;
-        this.commit = snapshot.getIndex();
-        this.handed = commit;
-        this.verified = commit;
+        this.commitIndex = snapshot.getIndex();
+        this.applyIndex = commitIndex;
+        this.matchIndex = commitIndex;
         this.durable = log.lastIndex();
         this.now = nowMillis;
         this.readId = random.nextLong();
-        electionMillis = isAlone() ? nowMillis : nowMillis + electionTimeout();
+        electionDeadline = isOnlyVoter() ? nowMillis : nowMillis + electionTimeout();
     }
 
     /**
@@ -266,31 +266,31 @@ final class RaftCore {
      * @param inputs in the order of their arrival
      * @return the effects to execute, in order
      */
-    List<Effect> step(long nowMillis, List<? extends Input> inputs) {
+    List<RaftEffect> step(long nowMillis, List<? extends RaftInput> inputs) {
         now = nowMillis;
-        for (Input input : inputs) {
+        for (RaftInput input : inputs) {
             handle(input);
         }
         tick();
         finish();
-        List<Effect> result = List.copyOf(effects);
+        List<RaftEffect> result = List.copyOf(effects);
         effects.clear();
         return result;
     }
 
     /** Returns when {@link #step} must next be called if there is no input. */
     long deadline() {
-        long deadline = role == Role.LEADER ? heartbeatMillis : electionMillis;
+        long deadline = role == Role.LEADER ? heartbeatDeadline : electionDeadline;
         if (role == Role.LEADER && transferTarget != null) {
-            deadline = Math.min(deadline, transferMillis);
+            deadline = Math.min(deadline, transferDeadline);
         }
-        if (broken && !brokenRetrying) {
-            deadline = Math.min(deadline, brokenRetryMillis);
+        if (diskFailed && !diskRetrying) {
+            deadline = Math.min(deadline, diskRetryMillis);
         }
-        if (!askedReads.isEmpty() && leader != null && role != Role.LEADER) {
-            deadline = Math.min(deadline, readAskedMillis + timing.heartbeatMillis());
+        if (!forwardedReads.isEmpty() && leader != null && role != Role.LEADER) {
+            deadline = Math.min(deadline, readForwardedMillis + timing.heartbeatMillis());
         }
-        for (List<LocalRead> reads : List.of(newReads, askedReads)) {
+        for (List<LocalRead> reads : List.of(newReads, forwardedReads)) {
             if (!reads.isEmpty()) {
                 deadline = Math.min(deadline, reads.getFirst().deadline());
             }
@@ -314,8 +314,8 @@ final class RaftCore {
         return leader;
     }
 
-    long commit() {
-        return commit;
+    long commitIndex() {
+        return commitIndex;
     }
 
     RaftLog log() {
@@ -325,7 +325,7 @@ final class RaftCore {
     RaftHardState hardState() {
         return RaftHardState.newBuilder()
                 .setTerm(term)
-                .setVote(vote)
+                .setVote(votedFor)
                 .setGroup(group)
                 .setIncarnation(incarnation)
                 .build();
@@ -333,16 +333,16 @@ final class RaftCore {
 
     /** Returns whether this manager is the leader and has passed all entries of earlier terms to the state machine. */
     boolean ready() {
-        return role == Role.LEADER && handed >= firstOwnIndex;
+        return role == Role.LEADER && applyIndex >= termStartIndex;
     }
 
     /** Returns the members as this manager sees them. */
-    List<View> views() {
-        List<View> views = new ArrayList<>();
+    List<MemberView> memberViews() {
+        List<MemberView> views = new ArrayList<>();
         for (RaftMember member : log.membership().members()) {
             String id = member.getNodeId();
             boolean leads = id.equals(leader);
-            views.add(new View(id, member.getAddress(), member.getVoter(), leads, reachable(id)));
+            views.add(new MemberView(id, member.getAddress(), member.getVoter(), leads, reachable(id)));
         }
         return views;
     }
@@ -352,44 +352,48 @@ final class RaftCore {
             return true;
         }
         if (role == Role.LEADER) {
-            Peer peer = peers.get(id);
+            FollowerProgress peer = peers.get(id);
             return peer != null && reachable(peer);
         }
         if (leader != null && !id.equals(leader)) {
             return !unreachable.contains(id);
         }
-        Long at = heard.get(id);
+        Long at = lastContactMillis.get(id);
         return at != null && now - at <= timing.electionMaxMillis();
     }
 
-    private boolean reachable(Peer peer) {
-        return !peer.disconnected && now - peer.heardMillis <= 3L * timing.heartbeatMillis();
+    private boolean reachable(FollowerProgress peer) {
+        return !peer.disconnected && now - peer.lastContactMillis <= 3L * timing.heartbeatMillis();
     }
 
-    private void handle(Input input) {
+    private void handle(RaftInput input) {
         switch (input) {
-            case Input.Received received -> receive(received.from(), received.message());
-            case Input.Disconnected disconnected -> disconnected(disconnected.nodeId());
-            case Input.LearnAddress hint -> routes.put(hint.nodeId(), hint.address());
-            case Input.Propose propose -> propose(propose);
-            case Input.Read read -> read(read.ticket());
-            case Input.PutMember put -> change(new Change(put.ticket(), put.nodeId(), put.address()));
-            case Input.RemoveMember remove -> change(new Change(remove.ticket(), remove.nodeId(), null));
-            case Input.Transfer transfer -> transfer(transfer.ticket());
-            case Input.GiveUp giveUp -> giveUp(giveUp.reason());
-            case Input.Rewrite rewrite -> rewriteTickets.add(rewrite.ticket());
-            case Input.Persisted persisted -> persisted(persisted.sequence());
-            case Input.PersistFailed failed -> persistFailed(failed.epoch(), failed.reason());
-            case Input.Applied applied -> applied(applied.index());
-            case Input.SnapshotTaken taken -> snapshotTaken(taken.meta());
-            case Input.SnapshotFailed failed -> snapshotFailed(failed.reason());
-            case Input.ChunkRead read -> chunkRead(read);
-            case Input.ChunkReadFailed failed -> chunkReadFailed(failed);
-            case Input.ChunkWritten written -> chunkWritten(written);
-            case Input.ChunkWriteFailed failed -> chunkWriteFailed(failed);
-            case Input.Rewritten rewritten -> effects.add(new Completed(rewritten.ticket(), log.startIndex()));
-            case Input.CompactionFailed failed -> note(true, "failed to delete obsolete files: " + failed.reason());
-            case Input.RewriteFailed failed -> effects.add(new Failed(failed.ticket(), Kind.REFUSED, failed.reason()));
+            case RaftInput.Received received -> receive(received.from(), received.message());
+            case RaftInput.Disconnected disconnected -> disconnected(disconnected.nodeId());
+            case RaftInput.LearnAddress hint -> routes.put(hint.nodeId(), hint.address());
+            case RaftInput.Propose propose -> propose(propose);
+            case RaftInput.Read read -> read(read.ticket());
+            case RaftInput.PutMember put ->
+                enqueueChange(new MembershipChange(put.ticket(), put.nodeId(), put.address()));
+            case RaftInput.RemoveMember remove ->
+                enqueueChange(new MembershipChange(remove.ticket(), remove.nodeId(), null));
+            case RaftInput.TransferLeadership transfer -> transfer(transfer.ticket());
+            case RaftInput.StepDown giveUp -> stepDown(giveUp.reason());
+            case RaftInput.Rewrite rewrite -> rewriteTickets.add(rewrite.ticket());
+            case RaftInput.Persisted persisted -> persisted(persisted.sequence());
+            case RaftInput.PersistFailed failed -> persistFailed(failed.epoch(), failed.reason());
+            case RaftInput.Applied applied -> applied(applied.index());
+            case RaftInput.SnapshotTaken taken -> snapshotTaken(taken.meta());
+            case RaftInput.SnapshotFailed failed -> snapshotFailed(failed.reason());
+            case RaftInput.ChunkRead read -> chunkRead(read);
+            case RaftInput.ChunkReadFailed failed -> chunkReadFailed(failed);
+            case RaftInput.ChunkWritten written -> chunkWritten(written);
+            case RaftInput.ChunkWriteFailed failed -> chunkWriteFailed(failed);
+            case RaftInput.Rewritten rewritten -> effects.add(new Completed(rewritten.ticket(), log.startIndex()));
+            case RaftInput.CompactionFailed failed ->
+                emitLog(true, "failed to delete obsolete files: " + failed.reason());
+            case RaftInput.RewriteFailed failed ->
+                effects.add(new Failed(failed.ticket(), Kind.REFUSED, failed.reason()));
         }
     }
 
@@ -410,8 +414,8 @@ final class RaftCore {
             group = message.getGroup();
             hardStateDirty = true;
         } else if (message.getGroup() != group) {
-            if (strangeGroups.size() < STRANGERS_MAX && strangeGroups.add(message.getGroup())) {
-                note(
+            if (foreignGroups.size() < UNKNOWN_PEERS_MAX && foreignGroups.add(message.getGroup())) {
+                emitLog(
                         true,
                         "ignoring manager node.id=" + from + " at " + message.getFromAddress()
                                 + ": it belongs to another cluster, or to this one before --force-new-cluster;"
@@ -420,25 +424,25 @@ final class RaftCore {
             return;
         }
         if (!message.getFromAddress().isEmpty()) {
-            if (learned.size() >= STRANGERS_MAX) {
-                learned.keySet().removeIf(id -> log.membership().get(id) == null);
-                heard.keySet().removeIf(id -> log.membership().get(id) == null);
+            if (learnedAddresses.size() >= UNKNOWN_PEERS_MAX) {
+                learnedAddresses.keySet().removeIf(id -> log.membership().get(id) == null);
+                lastContactMillis.keySet().removeIf(id -> log.membership().get(id) == null);
             }
-            learned.put(from, message.getFromAddress());
+            learnedAddresses.put(from, message.getFromAddress());
             routes.put(from, message.getFromAddress());
         }
-        heard.put(from, now);
+        lastContactMillis.put(from, now);
         switch (message.getKindCase()) {
-            case VOTE -> vote(from, message, message.getVote());
+            case VOTE -> handleVoteRequest(from, message, message.getVote());
             case VOTE_ANSWER -> handleVoteResponse(from, message, message.getVoteAnswer());
-            case HEARTBEAT -> heartbeat(from, message, message.getHeartbeat());
+            case HEARTBEAT -> handleHeartbeat(from, message, message.getHeartbeat());
             case APPEND -> handleAppendEntries(from, message, message.getAppend());
-            case APPEND_ANSWER -> appendAnswer(from, message, message.getAppendAnswer());
-            case SNAPSHOT_CHUNK -> snapshotChunk(from, message, message.getSnapshotChunk());
-            case SNAPSHOT_ANSWER -> snapshotAnswer(from, message, message.getSnapshotAnswer());
-            case TIMEOUT_NOW -> timeoutNow(from, message);
-            case READ -> peerRead(from, message, message.getRead());
-            case READ_ANSWER -> readAnswer(message.getReadAnswer());
+            case APPEND_ANSWER -> handleAppendResponse(from, message, message.getAppendAnswer());
+            case SNAPSHOT_CHUNK -> handleSnapshotChunk(from, message, message.getSnapshotChunk());
+            case SNAPSHOT_ANSWER -> handleSnapshotResponse(from, message, message.getSnapshotAnswer());
+            case TIMEOUT_NOW -> handleTimeoutNow(from, message);
+            case READ -> handleReadIndex(from, message, message.getRead());
+            case READ_ANSWER -> handleReadIndexResponse(message.getReadAnswer());
             case PART, KIND_NOT_SET -> {
                 // The transport reassembles parts. An unknown kind comes from a newer version and is dropped.
             }
@@ -446,15 +450,15 @@ final class RaftCore {
     }
 
     private void disconnected(String nodeId) {
-        heard.remove(nodeId);
-        Peer peer = peers.get(nodeId);
+        lastContactMillis.remove(nodeId);
+        FollowerProgress peer = peers.get(nodeId);
         if (peer != null) {
             peer.disconnected = true;
         }
         if (role == Role.FOLLOWER && nodeId.equals(leader)) {
             contacted = false;
             if (promotable()) {
-                electionMillis = Math.min(electionMillis, now + 10 + random.nextInt(50));
+                electionDeadline = Math.min(electionDeadline, now + 10 + random.nextInt(50));
             }
         }
     }
@@ -462,10 +466,10 @@ final class RaftCore {
     // Elections
 
     private boolean promotable() {
-        return !broken && !installing && log.membership().isVoter(self, incarnation);
+        return !diskFailed && !installing && log.membership().isVoter(self, incarnation);
     }
 
-    private boolean isAlone() {
+    private boolean isOnlyVoter() {
         return log.membership().voters() == 1 && log.membership().isVoter(self, incarnation);
     }
 
@@ -485,45 +489,45 @@ final class RaftCore {
 
     private boolean leaseActive() {
         if (role == Role.LEADER) {
-            return quorumHeardSince(now - timing.leaseMillis());
+            return quorumActiveSince(now - timing.leaseMillis());
         }
         return leader != null && contacted && now - contactMillis < timing.leaseMillis();
     }
 
-    private boolean quorumHeardSince(long millis) {
-        return log.membership().reachedByQuorum(id -> {
-                    Peer peer = peers.get(id);
-                    return id.equals(self) ? now : peer == null ? Long.MIN_VALUE : peer.heardMillis;
+    private boolean quorumActiveSince(long millis) {
+        return log.membership().quorumValue(id -> {
+                    FollowerProgress peer = peers.get(id);
+                    return id.equals(self) ? now : peer == null ? Long.MIN_VALUE : peer.lastContactMillis;
                 })
                 >= millis;
     }
 
     private void tick() {
         if (role == Role.LEADER) {
-            if (quorumHeardSince(now - timing.electionMaxMillis())) {
+            if (quorumActiveSince(now - timing.electionMaxMillis())) {
                 postponed = false;
-            } else if (now - heartbeatMillis > STALL_MILLIS && !postponed) {
+            } else if (now - heartbeatDeadline > STALL_MILLIS && !postponed) {
                 // This process was stalled and sent no heartbeats, so the others get time to answer one.
                 postponed = true;
-                electionMillis = now + timing.electionMaxMillis();
-            } else if (!postponed || now >= electionMillis) {
-                note(true, "stepping down: lost contact with a majority of managers");
+                electionDeadline = now + timing.electionMaxMillis();
+            } else if (!postponed || now >= electionDeadline) {
+                emitLog(true, "stepping down: lost contact with a majority of managers");
                 becomeFollower(term, null);
             }
-        } else if (now >= electionMillis) {
+        } else if (now >= electionDeadline) {
             if (!promotable()) {
                 leader = null;
-                returnAskedReads();
-                electionMillis = now + electionTimeout();
-            } else if (now - electionMillis > STALL_MILLIS && !postponed && !isAlone()) {
+                requeueForwardedReads();
+                electionDeadline = now + electionTimeout();
+            } else if (now - electionDeadline > STALL_MILLIS && !postponed && !isOnlyVoter()) {
                 // This process was stalled, so the leader's messages may still be queued.
                 postponed = true;
-                electionMillis = now + timing.heartbeatMillis() + random.nextInt(timing.heartbeatMillis());
+                electionDeadline = now + timing.heartbeatMillis() + random.nextInt(timing.heartbeatMillis());
             } else {
                 if (role != Role.FOLLOWER) {
                     attempts++;
                 } else if (leader != null) {
-                    note(
+                    emitLog(
                             false,
                             "starting an election: "
                                     + (contacted
@@ -531,27 +535,27 @@ final class RaftCore {
                                                     + " ms"
                                             : "the connection to leader " + leader + " was closed"));
                 }
-                askWhetherToStand();
+                startPreVote();
             }
         }
         tickReads();
-        if (broken && !brokenRetrying && now >= brokenRetryMillis) {
-            brokenRetrying = true;
+        if (diskFailed && !diskRetrying && now >= diskRetryMillis) {
+            diskRetrying = true;
             hardStateDirty = true;
         }
     }
 
-    private void askWhetherToStand() {
+    private void startPreVote() {
         role = Role.PRE_CANDIDATE;
         leader = null;
         contacted = false;
-        returnAskedReads();
+        requeueForwardedReads();
         votes.clear();
         denials.clear();
         votes.add(self);
-        electionMillis = now + roundTimeout();
+        electionDeadline = now + roundTimeout();
         if (votes.size() >= log.membership().quorum()) {
-            stand(false);
+            startElection(false);
             return;
         }
         for (RaftMember member : log.membership().members()) {
@@ -561,19 +565,19 @@ final class RaftCore {
         }
     }
 
-    private void stand(boolean transfer) {
+    private void startElection(boolean transfer) {
         role = Role.CANDIDATE;
         leader = null;
         contacted = false;
-        returnAskedReads();
+        requeueForwardedReads();
         term++;
-        vote = self;
+        votedFor = self;
         hardStateDirty = true;
         votes.clear();
         denials.clear();
         ownVoteSequence = sequence + 1;
         campaignByTransfer = transfer;
-        electionMillis = now + 2L * roundTimeout();
+        electionDeadline = now + 2L * roundTimeout();
         for (RaftMember member : log.membership().members()) {
             if (member.getVoter() && !member.getNodeId().equals(self)) {
                 sendAfterWrite(member.getNodeId(), message().setVote(voteRequest(false, transfer)));
@@ -590,10 +594,10 @@ final class RaftCore {
                 .build();
     }
 
-    private void vote(String from, RaftMessage message, RaftVote request) {
+    private void handleVoteRequest(String from, RaftMessage message, RaftVote request) {
         boolean upToDate = request.getLastTerm() > log.lastTerm()
                 || (request.getLastTerm() == log.lastTerm() && request.getLastIndex() >= log.lastIndex());
-        boolean able = !broken && !installing && log.lastIndex() > 0;
+        boolean able = !diskFailed && !installing && log.lastIndex() > 0;
         if (request.getPreliminary()) {
             long asked = message.getTerm() + 1;
             boolean granted = able && asked > term && upToDate && !leaseActive();
@@ -602,38 +606,38 @@ final class RaftCore {
                 boolean equal = request.getLastTerm() == log.lastTerm() && request.getLastIndex() == log.lastIndex();
                 if (role == Role.FOLLOWER || !equal || from.compareTo(self) < 0) {
                     role = Role.FOLLOWER;
-                    electionMillis = Math.max(electionMillis, now + roundTimeout());
+                    electionDeadline = Math.max(electionDeadline, now + roundTimeout());
                 }
             }
-            send(from, message().setVoteAnswer(voteAnswer(true, granted, asked)));
+            send(from, message().setVoteAnswer(voteResponse(true, granted, asked)));
             return;
         }
         if (message.getTerm() > term) {
             if (leaseActive() && !request.getTransfer()) {
-                send(from, message().setVoteAnswer(voteAnswer(false, false, message.getTerm())));
+                send(from, message().setVoteAnswer(voteResponse(false, false, message.getTerm())));
                 return;
             }
             becomeFollower(message.getTerm(), null);
-            electionMillis = now + roundTimeout();
+            electionDeadline = now + roundTimeout();
         }
         boolean granted = able
                 && message.getTerm() == term
                 && upToDate
                 && role == Role.FOLLOWER
-                && (vote.isEmpty() || vote.equals(from));
+                && (votedFor.isEmpty() || votedFor.equals(from));
         if (granted) {
-            if (vote.isEmpty()) {
-                vote = from;
+            if (votedFor.isEmpty()) {
+                votedFor = from;
                 hardStateDirty = true;
             }
-            electionMillis = now + electionTimeout();
-            sendAfterWrite(from, message().setVoteAnswer(voteAnswer(false, true, message.getTerm())));
+            electionDeadline = now + electionTimeout();
+            sendAfterWrite(from, message().setVoteAnswer(voteResponse(false, true, message.getTerm())));
         } else {
-            send(from, message().setVoteAnswer(voteAnswer(false, false, message.getTerm())));
+            send(from, message().setVoteAnswer(voteResponse(false, false, message.getTerm())));
         }
     }
 
-    private static RaftVoteAnswer voteAnswer(boolean preliminary, boolean granted, long asked) {
+    private static RaftVoteAnswer voteResponse(boolean preliminary, boolean granted, long asked) {
         return RaftVoteAnswer.newBuilder()
                 .setPreliminary(preliminary)
                 .setGranted(granted)
@@ -644,7 +648,7 @@ final class RaftCore {
     private void handleVoteResponse(String from, RaftMessage message, RaftVoteAnswer answer) {
         if (message.getTerm() > term) {
             becomeFollower(message.getTerm(), null);
-            electionMillis = now + retryDelay();
+            electionDeadline = now + retryDelay();
             return;
         }
         boolean expected = answer.getPreliminary()
@@ -658,7 +662,7 @@ final class RaftCore {
             countVotes();
         } else if (denials.add(from)
                 && log.membership().voters() - denials.size() < log.membership().quorum()) {
-            electionMillis = Math.min(electionMillis, now + retryDelay());
+            electionDeadline = Math.min(electionDeadline, now + retryDelay());
         }
     }
 
@@ -667,16 +671,16 @@ final class RaftCore {
             return;
         }
         if (role == Role.PRE_CANDIDATE) {
-            stand(false);
+            startElection(false);
         } else if (role == Role.CANDIDATE) {
             becomeLeader();
         }
     }
 
-    private void timeoutNow(String from, RaftMessage message) {
+    private void handleTimeoutNow(String from, RaftMessage message) {
         if (message.getTerm() == term && role != Role.LEADER && promotable()) {
-            note(false, "starting an election: leadership transfer from node.id=" + from);
-            stand(true);
+            emitLog(false, "starting an election: leadership transfer from node.id=" + from);
+            startElection(true);
         }
     }
 
@@ -690,10 +694,10 @@ final class RaftCore {
         leaderReads.clear();
         receiving = null;
         appendNewEntry(RaftEntryType.RAFT_ENTRY_TYPE_NOTHING, ByteString.EMPTY);
-        firstOwnIndex = log.lastIndex();
-        adjustPeers();
-        heartbeatMillis = now;
-        note(
+        termStartIndex = log.lastIndex();
+        syncProgress();
+        heartbeatDeadline = now;
+        emitLog(
                 false,
                 "became leader in term " + term + " with members " + log.membership()
                         + (campaignByTransfer ? " after a leadership transfer" : ""));
@@ -704,18 +708,18 @@ final class RaftCore {
         boolean termChanged = newTerm > term;
         if (termChanged) {
             term = newTerm;
-            vote = "";
+            votedFor = "";
             hardStateDirty = true;
         }
         boolean leaderChanged = termChanged || newLeader == null || !newLeader.equals(leader);
         role = Role.FOLLOWER;
         leader = newLeader;
         if (leaderChanged) {
-            verified = commit;
-            answeredMatch = 0;
+            matchIndex = commitIndex;
+            acknowledgedMatch = 0;
             leaderRound = 0;
             unreachable = Set.of();
-            returnAskedReads();
+            requeueForwardedReads();
             if (!installing) {
                 receiving = null;
             }
@@ -723,23 +727,23 @@ final class RaftCore {
         if (newLeader == null) {
             contacted = false;
         }
-        electionMillis = now + electionTimeout();
+        electionDeadline = now + electionTimeout();
         if (before == Role.LEADER) {
-            stopLeading();
+            failLeaderRequests();
         }
     }
 
-    private void stopLeading() {
+    private void failLeaderRequests() {
         for (Proposal proposal : proposals) {
             fail(proposal.ticket(), Kind.UNKNOWN, "this manager lost leadership before the entry was committed");
         }
         proposals.clear();
         endTransfer(true, "");
-        for (Change change : changes) {
+        for (MembershipChange change : changes) {
             fail(change.ticket(), Kind.NOT_LEADER, "this manager is no longer the leader");
         }
         changes.clear();
-        for (Change change : changesInLog) {
+        for (MembershipChange change : changesInLog) {
             fail(change.ticket(), Kind.UNKNOWN, "this manager lost leadership before the change was committed");
         }
         changesInLog.clear();
@@ -753,7 +757,7 @@ final class RaftCore {
     }
 
     /** Records contact with the leader; returns false for a message of an earlier term. */
-    private boolean fromLeader(String from, RaftMessage message) {
+    private boolean acceptLeader(String from, RaftMessage message) {
         if (message.getTerm() < term) {
             // Tell the stale leader about the current term.
             send(from, message().setAppendAnswer(RaftAppendAnswer.getDefaultInstance()));
@@ -769,14 +773,14 @@ final class RaftCore {
         contactMillis = now;
         postponed = false;
         attempts = 0;
-        electionMillis = now + electionTimeout();
+        electionDeadline = now + electionTimeout();
         return true;
     }
 
     // The follower's side of replication
 
-    private void heartbeat(String from, RaftMessage message, RaftHeartbeat heartbeat) {
-        if (!fromLeader(from, message)) {
+    private void handleHeartbeat(String from, RaftMessage message, RaftHeartbeat heartbeat) {
+        if (!acceptLeader(from, message)) {
             return;
         }
         if (heartbeat.getRound() >= leaderRound) {
@@ -784,76 +788,77 @@ final class RaftCore {
             unreachable = Set.copyOf(heartbeat.getUnreachableList());
         }
         if (!installing) {
-            commit = Math.max(commit, Math.min(heartbeat.getCommit(), verified));
+            commitIndex = Math.max(commitIndex, Math.min(heartbeat.getCommit(), matchIndex));
         }
         sendAppendResponse(from);
     }
 
     private void handleAppendEntries(String from, RaftMessage message, RaftAppend append) {
-        if (!fromLeader(from, message)) {
+        if (!acceptLeader(from, message)) {
             return;
         }
         leaderRound = Math.max(leaderRound, append.getRound());
         if (installing) {
             return;
         }
-        if (broken) {
+        if (diskFailed) {
             sendAppendResponse(from);
             return;
         }
         long previous = append.getPreviousIndex();
-        if (previous > commit && log.term(previous) != append.getPreviousTerm()) {
+        if (previous > commitIndex && log.term(previous) != append.getPreviousTerm()) {
             send(
                     from,
                     message()
-                            .setAppendAnswer(answer().setRejected(true)
+                            .setAppendAnswer(appendResponse()
+                                    .setRejected(true)
                                     .setRejectedIndex(previous)
-                                    .setHint(hint(previous))));
+                                    .setHint(conflictHint(previous))));
             return;
         }
         for (RaftEntry entry : append.getEntriesList()) {
             long index = entry.getIndex();
-            if (index <= commit || log.term(index) == entry.getTerm()) {
+            if (index <= commitIndex || log.term(index) == entry.getTerm()) {
                 continue;
             }
             if (index <= log.lastIndex()) {
                 log.truncate(index);
                 durable = Math.min(durable, index - 1);
-                verified = Math.min(verified, index - 1);
+                matchIndex = Math.min(matchIndex, index - 1);
             }
-            add(entry);
+            appendToLog(entry);
         }
-        verified = Math.max(verified, previous + append.getEntriesCount());
-        commit = Math.max(commit, Math.min(append.getCommit(), verified));
-        if (durable >= verified) {
+        matchIndex = Math.max(matchIndex, previous + append.getEntriesCount());
+        commitIndex = Math.max(commitIndex, Math.min(append.getCommit(), matchIndex));
+        if (durable >= matchIndex) {
             sendAppendResponse(from);
         }
     }
 
     /** Returns the last index at which the logs may match, given that they conflict at this one. */
-    private long hint(long previous) {
+    private long conflictHint(long previous) {
         if (previous > log.lastIndex()) {
             return log.lastIndex();
         }
         long conflicting = log.term(previous);
         long index = previous;
-        while (index > commit && log.term(index) == conflicting) {
+        while (index > commitIndex && log.term(index) == conflicting) {
             index--;
         }
         return index;
     }
 
-    private RaftAppendAnswer.Builder answer() {
+    private RaftAppendAnswer.Builder appendResponse() {
         return RaftAppendAnswer.newBuilder()
                 .setRound(leaderRound)
-                .setMatch(Math.min(verified, durable))
+                .setMatch(Math.min(matchIndex, durable))
                 .setLastIndex(log.lastIndex())
-                .setUnable(broken);
+                .setUnable(diskFailed);
     }
 
     private void sendAppendResponse(String to) {
-        answeredMatch = Math.min(verified, durable);
-        send(to, message().setAppendAnswer(answer()));
+        acknowledgedMatch = Math.min(matchIndex, durable);
+        send(to, message().setAppendAnswer(appendResponse()));
     }
 
     // The leader's side of replication
@@ -865,11 +870,11 @@ final class RaftCore {
                 .setType(type)
                 .setData(data)
                 .build();
-        add(entry);
+        appendToLog(entry);
     }
 
-    private void add(RaftEntry entry) {
-        Membership before = log.membership();
+    private void appendToLog(RaftEntry entry) {
+        RaftConfiguration before = log.membership();
         log.append(entry);
         unsavedFrom = Math.min(unsavedFrom, entry.getIndex());
         if (log.membershipIndex() == entry.getIndex()) {
@@ -882,75 +887,76 @@ final class RaftCore {
         }
     }
 
-    private void adjustPeers() {
+    private void syncProgress() {
         for (RaftMember member : log.membership().members()) {
             if (!member.getNodeId().equals(self)) {
-                Peer peer = peers.computeIfAbsent(
-                        member.getNodeId(), id -> new Peer(id, Math.max(log.lastIndex(), 1), now));
+                FollowerProgress peer = peers.computeIfAbsent(
+                        member.getNodeId(), id -> new FollowerProgress(id, Math.max(log.lastIndex(), 1), now));
                 peer.retiredMillis = 0;
             }
         }
-        for (Peer peer : peers.values()) {
+        for (FollowerProgress peer : peers.values()) {
             if (log.membership().get(peer.id) == null && peer.retiredMillis == 0) {
                 peer.retiredMillis = now + RETIRED_MILLIS;
             }
         }
     }
 
-    private void appendAnswer(String from, RaftMessage message, RaftAppendAnswer answer) {
-        Peer peer = heardFrom(from, message);
+    private void handleAppendResponse(String from, RaftMessage message, RaftAppendAnswer answer) {
+        FollowerProgress peer = recordResponse(from, message);
         if (peer == null) {
             return;
         }
         peer.ackedRound = Math.max(peer.ackedRound, answer.getRound());
         if (answer.getUnable()) {
-            peer.unable = true;
-            if (peer.mode != Peer.Mode.SNAPSHOT) {
-                peer.probeFrom(peer.match + 1);
+            peer.diskFailed = true;
+            if (peer.mode != FollowerProgress.Mode.SNAPSHOT) {
+                peer.probeFrom(peer.matchIndex + 1);
             }
             return;
         }
-        peer.unable = false;
-        if (peer.mode == Peer.Mode.SNAPSHOT) {
-            peer.match = Math.max(peer.match, answer.getMatch());
+        peer.diskFailed = false;
+        if (peer.mode == FollowerProgress.Mode.SNAPSHOT) {
+            peer.matchIndex = Math.max(peer.matchIndex, answer.getMatch());
             return;
         }
         if (answer.getRejected()) {
-            boolean stale = answer.getRejectedIndex() <= peer.match
-                    || (peer.mode == Peer.Mode.PROBE && answer.getRejectedIndex() != peer.next - 1);
+            boolean stale = answer.getRejectedIndex() <= peer.matchIndex
+                    || (peer.mode == FollowerProgress.Mode.PROBE && answer.getRejectedIndex() != peer.nextIndex - 1);
             if (!stale) {
-                peer.probeFrom(Math.max(peer.match + 1, Math.min(answer.getRejectedIndex(), answer.getHint() + 1)));
+                peer.probeFrom(
+                        Math.max(peer.matchIndex + 1, Math.min(answer.getRejectedIndex(), answer.getHint() + 1)));
             }
             return;
         }
-        if (answer.getMatch() > peer.match) {
-            peer.match = answer.getMatch();
-            peer.acknowledged(peer.match);
-            if (peer.mode == Peer.Mode.PROBE) {
-                peer.mode = Peer.Mode.REPLICATE;
+        if (answer.getMatch() > peer.matchIndex) {
+            peer.matchIndex = answer.getMatch();
+            peer.acknowledged(peer.matchIndex);
+            if (peer.mode == FollowerProgress.Mode.PROBE) {
+                peer.mode = FollowerProgress.Mode.REPLICATE;
                 peer.probing = false;
-                peer.next = peer.match + 1;
+                peer.nextIndex = peer.matchIndex + 1;
             } else {
-                peer.next = Math.max(peer.next, peer.match + 1);
+                peer.nextIndex = Math.max(peer.nextIndex, peer.matchIndex + 1);
             }
         }
-        if (peer.mode == Peer.Mode.REPLICATE
+        if (peer.mode == FollowerProgress.Mode.REPLICATE
                 && answer.getRound() > peer.sentRound
-                && answer.getLastIndex() < peer.next - 1) {
-            peer.probeFrom(peer.match + 1);
-        } else if (peer.mode == Peer.Mode.REPLICATE
+                && answer.getLastIndex() < peer.nextIndex - 1) {
+            peer.probeFrom(peer.matchIndex + 1);
+        } else if (peer.mode == FollowerProgress.Mode.REPLICATE
                 && answer.getRound() > peer.sentRound
-                && answer.getMatch() < peer.match) {
+                && answer.getMatch() < peer.matchIndex) {
             // The follower restarted or had no leader for a while, and no longer knows how far its log matches. Without
             // a probe it would serve no read until the next entry.
-            peer.match = 0;
+            peer.matchIndex = 0;
             peer.probeFrom(Math.max(log.lastIndex(), 1));
-        } else if (peer.mode == Peer.Mode.PROBE && answer.getRound() > peer.sentRound + 1) {
+        } else if (peer.mode == FollowerProgress.Mode.PROBE && answer.getRound() > peer.sentRound + 1) {
             peer.probing = false;
         }
     }
 
-    private @Nullable Peer heardFrom(String from, RaftMessage message) {
+    private @Nullable FollowerProgress recordResponse(String from, RaftMessage message) {
         if (message.getTerm() > term) {
             becomeFollower(message.getTerm(), null);
             return null;
@@ -958,13 +964,13 @@ final class RaftCore {
         if (role != Role.LEADER || message.getTerm() < term) {
             return null;
         }
-        Peer peer = peers.get(from);
+        FollowerProgress peer = peers.get(from);
         if (peer != null) {
-            peer.heardMillis = now;
+            peer.lastContactMillis = now;
             peer.disconnected = false;
             if (peer.incarnation != message.getIncarnation()) {
                 if (peer.incarnation != 0) {
-                    peer.match = 0;
+                    peer.matchIndex = 0;
                     peer.probeFrom(Math.max(log.lastIndex(), 1));
                 }
                 peer.incarnation = message.getIncarnation();
@@ -973,40 +979,40 @@ final class RaftCore {
         return peer;
     }
 
-    private long counted(String id, long own, ToLongFunction<Peer> value) {
+    private long voterValue(String id, long own, ToLongFunction<FollowerProgress> value) {
         if (id.equals(self)) {
             return own;
         }
-        Peer peer = peers.get(id);
+        FollowerProgress peer = peers.get(id);
         return peer != null && log.membership().isVoter(id, peer.incarnation) ? value.applyAsLong(peer) : 0;
     }
 
     private void advanceCommit() {
-        long reached = log.membership().reachedByQuorum(id -> counted(id, durable, peer -> peer.match));
-        if (reached > commit && log.term(reached) == term) {
-            commit = reached;
-            commitToTell = true;
+        long reached = log.membership().quorumValue(id -> voterValue(id, durable, peer -> peer.matchIndex));
+        if (reached > commitIndex && log.term(reached) == term) {
+            commitIndex = reached;
+            commitAdvanced = true;
         }
     }
 
-    private void replicate(Peer peer) {
+    private void replicate(FollowerProgress peer) {
         // A removed member receives the removal only once it is committed. If it had the entry earlier and this leader
         // lost it in a power failure, nobody could be elected: that member has no vote, but the longest log.
-        long last = peer.retiredMillis == 0 ? log.lastIndex() : commit;
-        while (peer.mode != Peer.Mode.SNAPSHOT
-                && !peer.unable
-                && peer.next <= last
-                && (peer.mode == Peer.Mode.PROBE ? !peer.probing : peer.windowOpen())) {
-            long previous = peer.next - 1;
+        long last = peer.retiredMillis == 0 ? log.lastIndex() : commitIndex;
+        while (peer.mode != FollowerProgress.Mode.SNAPSHOT
+                && !peer.diskFailed
+                && peer.nextIndex <= last
+                && (peer.mode == FollowerProgress.Mode.PROBE ? !peer.probing : peer.windowOpen())) {
+            long previous = peer.nextIndex - 1;
             long previousTerm = log.term(previous);
             if (previousTerm == RaftLog.UNKNOWN_TERM) {
                 beginSnapshot(peer);
                 return;
             }
-            List<RaftEntry> entries = log.slice(peer.next, last, limits.appendBytes());
+            List<RaftEntry> entries = log.slice(peer.nextIndex, last, limits.appendBytes());
             RaftAppend.Builder append = RaftAppend.newBuilder()
                     .setRound(round)
-                    .setCommit(commit)
+                    .setCommit(commitIndex)
                     .setPreviousIndex(previous)
                     .setPreviousTerm(previousTerm)
                     .addAllEntries(entries);
@@ -1015,12 +1021,12 @@ final class RaftCore {
                 bytes += entry.getSerializedSize();
             }
             peer.sentRound = round;
-            peer.commitTold = commit;
-            if (peer.mode == Peer.Mode.PROBE) {
+            peer.sentCommitIndex = commitIndex;
+            if (peer.mode == FollowerProgress.Mode.PROBE) {
                 peer.probing = true;
             } else {
-                peer.next += entries.size();
-                peer.sent(peer.next - 1, bytes);
+                peer.nextIndex += entries.size();
+                peer.sent(peer.nextIndex - 1, bytes);
             }
             send(peer.id, message().setAppend(append));
         }
@@ -1028,27 +1034,27 @@ final class RaftCore {
 
     private void broadcastHeartbeat() {
         round++;
-        heartbeatMillis = now + timing.heartbeatMillis();
-        for (Peer peer : peers.values()) {
+        heartbeatDeadline = now + timing.heartbeatMillis();
+        for (FollowerProgress peer : peers.values()) {
             sendHeartbeat(peer);
         }
     }
 
-    private void sendHeartbeat(Peer peer) {
+    private void sendHeartbeat(FollowerProgress peer) {
         RaftHeartbeat.Builder heartbeat =
-                RaftHeartbeat.newBuilder().setRound(round).setCommit(Math.min(commit, peer.match));
+                RaftHeartbeat.newBuilder().setRound(round).setCommit(Math.min(commitIndex, peer.matchIndex));
         for (RaftMember member : log.membership().members()) {
             if (!reachable(member.getNodeId())) {
                 heartbeat.addUnreachable(member.getNodeId());
             }
         }
-        peer.commitTold = Math.min(commit, peer.match);
+        peer.sentCommitIndex = Math.min(commitIndex, peer.matchIndex);
         send(peer.id, message().setHeartbeat(heartbeat));
     }
 
     // Proposals
 
-    private void propose(Input.Propose propose) {
+    private void propose(RaftInput.Propose propose) {
         if (role != Role.LEADER || propose.term() != term) {
             fail(
                     propose.ticket(),
@@ -1079,23 +1085,23 @@ final class RaftCore {
     }
 
     private boolean beginTransfer() {
-        Peer target = successor();
+        FollowerProgress target = bestTransferee();
         if (target == null) {
             return false;
         }
         transferTarget = target.id;
         transferSent = false;
-        transferMillis = now + timing.electionMaxMillis();
+        transferDeadline = now + timing.electionMaxMillis();
         return true;
     }
 
-    private @Nullable Peer successor() {
-        Peer best = null;
-        for (Peer peer : peers.values()) {
+    private @Nullable FollowerProgress bestTransferee() {
+        FollowerProgress best = null;
+        for (FollowerProgress peer : peers.values()) {
             if (log.membership().isVoter(peer.id, peer.incarnation)
                     && reachable(peer)
-                    && !peer.unable
-                    && (best == null || peer.match > best.match)) {
+                    && !peer.diskFailed
+                    && (best == null || peer.matchIndex > best.matchIndex)) {
                 best = peer;
             }
         }
@@ -1106,12 +1112,12 @@ final class RaftCore {
         if (transferTarget == null) {
             return;
         }
-        if (now >= transferMillis) {
+        if (now >= transferDeadline) {
             endTransfer(false, "leadership transfer to manager " + transferTarget + " timed out");
             return;
         }
-        Peer target = peers.get(transferTarget);
-        if (target != null && !transferSent && target.match == log.lastIndex()) {
+        FollowerProgress target = peers.get(transferTarget);
+        if (target != null && !transferSent && target.matchIndex == log.lastIndex()) {
             transferSent = true;
             send(target.id, message().setTimeoutNow(RaftTimeoutNow.getDefaultInstance()));
         }
@@ -1121,7 +1127,7 @@ final class RaftCore {
         transferTarget = null;
         for (long ticket : transferTickets) {
             if (done) {
-                effects.add(new Completed(ticket, commit));
+                effects.add(new Completed(ticket, commitIndex));
             } else {
                 fail(ticket, Kind.REFUSED, reason);
             }
@@ -1131,19 +1137,19 @@ final class RaftCore {
             fail(ticket, done ? Kind.NOT_LEADER : Kind.REFUSED, done ? "leadership was transferred" : reason);
         }
         leavingTickets.clear();
-        List<Input.Propose> held = new ArrayList<>(heldProposals);
+        List<RaftInput.Propose> held = new ArrayList<>(heldProposals);
         heldProposals.clear();
-        for (Input.Propose propose : held) {
+        for (RaftInput.Propose propose : held) {
             propose(propose);
         }
     }
 
-    private void giveUp(String reason) {
+    private void stepDown(String reason) {
         if (role != Role.LEADER) {
             return;
         }
-        note(true, "stepping down: " + reason);
-        Peer target = successor();
+        emitLog(true, "stepping down: " + reason);
+        FollowerProgress target = bestTransferee();
         if (target != null) {
             send(target.id, message().setTimeoutNow(RaftTimeoutNow.getDefaultInstance()));
         }
@@ -1152,7 +1158,7 @@ final class RaftCore {
 
     // Membership
 
-    private void change(Change change) {
+    private void enqueueChange(MembershipChange change) {
         if (role != Role.LEADER) {
             fail(change.ticket(), Kind.NOT_LEADER, "this manager is not the leader");
         } else if (changes.size() >= CHANGES_MAX) {
@@ -1163,13 +1169,13 @@ final class RaftCore {
     }
 
     private void driveMembership() {
-        Iterator<Change> inLog = changesInLog.iterator();
+        Iterator<MembershipChange> inLog = changesInLog.iterator();
         while (inLog.hasNext()) {
-            Change change = inLog.next();
-            if (fulfilled(change, log.membershipAt(commit))) {
+            MembershipChange change = inLog.next();
+            if (fulfilled(change, log.membershipAt(commitIndex))) {
                 inLog.remove();
-                effects.add(new Completed(change.ticket(), commit));
-            } else if (log.membershipIndex() <= commit && log.membership().get(change.nodeId()) == null) {
+                effects.add(new Completed(change.ticket(), commitIndex));
+            } else if (log.membershipIndex() <= commitIndex && log.membership().get(change.nodeId()) == null) {
                 inLog.remove();
                 fail(
                         change.ticket(),
@@ -1178,10 +1184,10 @@ final class RaftCore {
             }
         }
         while (!changes.isEmpty() && mayChangeMembership()) {
-            begin(changes.removeFirst());
+            startChange(changes.removeFirst());
         }
         if (mayChangeMembership()) {
-            RaftMember maintained = maintenance();
+            RaftMember maintained = nextMemberUpdate();
             if (maintained != null) {
                 changeMembership(log.membership().with(maintained));
             }
@@ -1190,12 +1196,12 @@ final class RaftCore {
 
     private boolean mayChangeMembership() {
         return role == Role.LEADER
-                && commit >= firstOwnIndex
-                && log.membershipIndex() <= commit
+                && commitIndex >= termStartIndex
+                && log.membershipIndex() <= commitIndex
                 && transferTarget == null;
     }
 
-    private static boolean fulfilled(Change change, Membership membership) {
+    private static boolean fulfilled(MembershipChange change, RaftConfiguration membership) {
         if (change.address() == null) {
             return membership.get(change.nodeId()) == null;
         }
@@ -1203,16 +1209,16 @@ final class RaftCore {
         return member != null && member.getVoter() && member.getAddress().equals(change.address());
     }
 
-    private void begin(Change change) {
+    private void startChange(MembershipChange change) {
         if (fulfilled(change, log.membership())) {
-            effects.add(new Completed(change.ticket(), commit));
+            effects.add(new Completed(change.ticket(), commitIndex));
             return;
         }
         String newAddress = change.address();
         RaftMember known = log.membership().get(change.nodeId());
         if (newAddress != null) {
             changesInLog.add(change);
-            learned.remove(change.nodeId());
+            learnedAddresses.remove(change.nodeId());
             routes.put(change.nodeId(), newAddress);
             if (known == null) {
                 changeMembership(log.membership()
@@ -1226,7 +1232,7 @@ final class RaftCore {
             }
             return;
         }
-        Membership rest = log.membership().without(change.nodeId());
+        RaftConfiguration rest = log.membership().without(change.nodeId());
         if (rest.voters() == 0) {
             fail(change.ticket(), Kind.REFUSED, "cannot remove the only manager");
         } else if (known != null && known.getVoter() && !reachesQuorum(rest)) {
@@ -1246,33 +1252,35 @@ final class RaftCore {
         }
     }
 
-    private boolean reachesQuorum(Membership membership) {
+    private boolean reachesQuorum(RaftConfiguration membership) {
         long count = membership.members().stream()
                 .filter(member -> member.getVoter()
                         && reachable(member.getNodeId())
-                        && (member.getNodeId().equals(self) || counted(member.getNodeId(), 1, peer -> 1) == 1))
+                        && (member.getNodeId().equals(self) || voterValue(member.getNodeId(), 1, peer -> 1) == 1))
                 .count();
         return count >= membership.quorum();
     }
 
     /** Returns the next pending address change, promotion or demotion, or null if there is none. */
-    private @Nullable RaftMember maintenance() {
+    private @Nullable RaftMember nextMemberUpdate() {
         for (RaftMember member : log.membership().members()) {
             String id = member.getNodeId();
-            String current = id.equals(self) ? address : learned.get(id);
+            String current = id.equals(self) ? address : learnedAddresses.get(id);
             if (current != null && !current.equals(member.getAddress())) {
-                note(false, "member address changed from " + member.getAddress() + " to " + current + " node.id=" + id);
+                emitLog(
+                        false,
+                        "member address changed from " + member.getAddress() + " to " + current + " node.id=" + id);
                 return member.toBuilder().setAddress(current).build();
             }
-            Peer peer = peers.get(id);
+            FollowerProgress peer = peers.get(id);
             if (peer == null || !reachable(peer) || peer.incarnation == 0) {
                 continue;
             }
             if (!member.getVoter()
-                    && peer.mode == Peer.Mode.REPLICATE
-                    && peer.match + CAUGHT_UP_ENTRIES >= log.lastIndex()
-                    && peer.match >= commit - CAUGHT_UP_ENTRIES) {
-                note(false, "learner has caught up, promoting it to voter node.id=" + id);
+                    && peer.mode == FollowerProgress.Mode.REPLICATE
+                    && peer.matchIndex + CAUGHT_UP_ENTRIES >= log.lastIndex()
+                    && peer.matchIndex >= commitIndex - CAUGHT_UP_ENTRIES) {
+                emitLog(false, "learner has caught up, promoting it to voter node.id=" + id);
                 return member.toBuilder()
                         .setVoter(true)
                         .setIncarnation(peer.incarnation)
@@ -1282,7 +1290,7 @@ final class RaftCore {
                 RaftMember learner =
                         member.toBuilder().setVoter(false).clearIncarnation().build();
                 if (reachesQuorum(log.membership().with(learner))) {
-                    note(true, "member lost its log, demoting it to learner until it catches up node.id=" + id);
+                    emitLog(true, "member lost its log, demoting it to learner until it catches up node.id=" + id);
                     return learner;
                 }
             }
@@ -1290,46 +1298,46 @@ final class RaftCore {
         return null;
     }
 
-    private void changeMembership(Membership membership) {
+    private void changeMembership(RaftConfiguration membership) {
         appendNewEntry(
                 RaftEntryType.RAFT_ENTRY_TYPE_MEMBERSHIP, membership.toWire().toByteString());
-        adjustPeers();
+        syncProgress();
     }
 
     // Reads
 
     private void read(long ticket) {
-        if (newReads.size() + askedReads.size() + waitingReads.size() + leaderReads.size() >= READS_MAX) {
+        if (newReads.size() + forwardedReads.size() + waitingReads.size() + leaderReads.size() >= READS_MAX) {
             fail(ticket, Kind.NOT_LEADER, "too many reads are waiting for a leader: the limit is " + READS_MAX);
             return;
         }
         newReads.add(new LocalRead(ticket, now + 2L * timing.electionMaxMillis()));
     }
 
-    private void peerRead(String from, RaftMessage message, RaftRead read) {
+    private void handleReadIndex(String from, RaftMessage message, RaftRead read) {
         if (role == Role.LEADER && message.getTerm() <= term && leaderReads.size() < READS_MAX) {
             leaderReads.add(new LeaderRead(from, read.getId(), null, 0, 0));
         }
     }
 
-    private void readAnswer(RaftReadAnswer answer) {
-        if (answer.getId() == readId && !askedReads.isEmpty()) {
-            for (LocalRead read : askedReads) {
+    private void handleReadIndexResponse(RaftReadAnswer answer) {
+        if (answer.getId() == readId && !forwardedReads.isEmpty()) {
+            for (LocalRead read : forwardedReads) {
                 waitingReads.add(new WaitingRead(read, answer.getIndex()));
             }
-            askedReads.clear();
+            forwardedReads.clear();
         }
     }
 
     /** Requeues the reads that were forwarded to the previous leader. */
-    private void returnAskedReads() {
-        newReads.addAll(0, askedReads);
-        askedReads.clear();
+    private void requeueForwardedReads() {
+        newReads.addAll(0, forwardedReads);
+        forwardedReads.clear();
     }
 
     private void tickReads() {
         expire(newReads);
-        expire(askedReads);
+        expire(forwardedReads);
         Iterator<WaitingRead> waiting = waitingReads.iterator();
         while (waiting.hasNext()) {
             WaitingRead read = waiting.next();
@@ -1346,8 +1354,8 @@ final class RaftCore {
             }
             return false;
         });
-        if (!askedReads.isEmpty() && leader != null && now - readAskedMillis >= timing.heartbeatMillis()) {
-            ask(leader);
+        if (!forwardedReads.isEmpty() && leader != null && now - readForwardedMillis >= timing.heartbeatMillis()) {
+            sendReadIndex(leader);
         }
     }
 
@@ -1371,19 +1379,19 @@ final class RaftCore {
             }
             newReads.clear();
             confirmReads();
-        } else if (broken && isAlone()) {
+        } else if (diskFailed && isOnlyVoter()) {
             // No other manager can lead, so every entry on this disk stays in the log, and there are no others.
-            commit = durable;
-            newReads.forEach(read -> waitingReads.add(new WaitingRead(read, commit)));
+            commitIndex = durable;
+            newReads.forEach(read -> waitingReads.add(new WaitingRead(read, commitIndex)));
             newReads.clear();
-        } else if (leader != null && askedReads.isEmpty() && !newReads.isEmpty()) {
-            askedReads.addAll(newReads);
+        } else if (leader != null && forwardedReads.isEmpty() && !newReads.isEmpty()) {
+            forwardedReads.addAll(newReads);
             newReads.clear();
             readId++;
-            ask(leader);
+            sendReadIndex(leader);
         }
         waitingReads.removeIf(waiting -> {
-            if (waiting.index() <= handed) {
+            if (waiting.index() <= applyIndex) {
                 effects.add(new Completed(waiting.read().ticket(), waiting.index()));
                 return true;
             }
@@ -1391,20 +1399,20 @@ final class RaftCore {
         });
     }
 
-    private void ask(String whom) {
-        readAskedMillis = now;
+    private void sendReadIndex(String whom) {
+        readForwardedMillis = now;
         send(whom, message().setRead(RaftRead.newBuilder().setId(readId)));
     }
 
     private void confirmReads() {
-        if (leaderReads.isEmpty() || commit < firstOwnIndex) {
+        if (leaderReads.isEmpty() || commitIndex < termStartIndex) {
             return;
         }
         boolean waitsForRound = false;
         for (int i = 0; i < leaderReads.size(); i++) {
             LeaderRead read = leaderReads.get(i);
             if (read.round() == 0) {
-                leaderReads.set(i, new LeaderRead(read.peer(), read.peerReadId(), read.own(), round + 1, commit));
+                leaderReads.set(i, new LeaderRead(read.peer(), read.peerReadId(), read.own(), round + 1, commitIndex));
                 waitsForRound = true;
             } else if (read.round() > round) {
                 waitsForRound = true;
@@ -1434,7 +1442,7 @@ final class RaftCore {
     }
 
     private long confirmedRound() {
-        return log.membership().reachedByQuorum(id -> counted(id, round, peer -> peer.ackedRound));
+        return log.membership().quorumValue(id -> voterValue(id, round, peer -> peer.ackedRound));
     }
 
     // The disk
@@ -1447,11 +1455,11 @@ final class RaftCore {
         while (!afterWrites.isEmpty() && afterWrites.getFirst().sequence() <= upTo) {
             effects.add(afterWrites.removeFirst().send());
         }
-        if (broken) {
-            broken = false;
-            brokenRetrying = false;
-            electionMillis = isAlone() ? now : now + electionTimeout();
-            note(true, "the log is writable again, resuming");
+        if (diskFailed) {
+            diskFailed = false;
+            diskRetrying = false;
+            electionDeadline = isOnlyVoter() ? now : now + electionTimeout();
+            emitLog(true, "the log is writable again, resuming");
         }
         if (role == Role.CANDIDATE && ownVoteSequence <= upTo) {
             ownVoteSequence = Long.MAX_VALUE;
@@ -1473,13 +1481,13 @@ final class RaftCore {
             return;
         }
         epoch++;
-        if (!broken) {
-            note(
+        if (!diskFailed) {
+            emitLog(
                     true,
                     "failed to write the log: " + reason + "; retrying every second, and acknowledging no entries"
                             + " until it succeeds");
         }
-        giveUp("failed to write the log: " + reason);
+        stepDown("failed to write the log: " + reason);
         durable = durableIndex();
         if (durable < log.lastIndex()) {
             log.truncate(durable + 1);
@@ -1489,18 +1497,18 @@ final class RaftCore {
         heldForWrite.clear();
         unsavedFrom = Long.MAX_VALUE;
         hardStateDirty = true;
-        commit = Math.min(commit, durable);
-        verified = Math.min(verified, durable);
-        broken = true;
-        brokenRetrying = false;
-        brokenRetryMillis = now + DISK_RETRY_MILLIS;
+        commitIndex = Math.min(commitIndex, durable);
+        matchIndex = Math.min(matchIndex, durable);
+        diskFailed = true;
+        diskRetrying = false;
+        diskRetryMillis = now + DISK_RETRY_MILLIS;
         if (role != Role.FOLLOWER) {
             becomeFollower(term, null);
         }
     }
 
     private void persist() {
-        if (broken && !brokenRetrying) {
+        if (diskFailed && !diskRetrying) {
             return;
         }
         boolean entries = unsavedFrom <= log.lastIndex();
@@ -1516,7 +1524,7 @@ final class RaftCore {
             if (pendingWrites.isEmpty()) {
                 effects.add(send);
             } else {
-                afterWrites.add(new AfterWrite(sequence, send));
+                afterWrites.add(new DeferredSend(sequence, send));
             }
         }
         heldForWrite.clear();
@@ -1525,44 +1533,44 @@ final class RaftCore {
     // The state machine
 
     private void applied(long index) {
-        while (!handedWindow.isEmpty() && handedWindow.getFirst().index() <= index) {
-            handedBytes -= handedWindow.removeFirst().bytes();
+        while (!applyWindow.isEmpty() && applyWindow.getFirst().index() <= index) {
+            applyWindowBytes -= applyWindow.removeFirst().bytes();
         }
         if (restoring.removeIf(restored -> restored <= index)) {
             compact(false);
         }
     }
 
-    private void advanceApplication() {
-        long limit = Math.min(commit, durable);
-        while (handed < limit && handedBytes < APPLY_WINDOW_BYTES) {
-            List<RaftEntry> entries = log.slice(handed + 1, limit, APPLY_BYTES);
+    private void applyCommitted() {
+        long limit = Math.min(commitIndex, durable);
+        while (applyIndex < limit && applyWindowBytes < APPLY_WINDOW_BYTES) {
+            List<RaftEntry> entries = log.slice(applyIndex + 1, limit, APPLY_BYTES);
             long bytes = 0;
             for (RaftEntry entry : entries) {
                 bytes += entry.getSerializedSize();
             }
-            handed = entries.getLast().getIndex();
-            handedWindow.add(new Handed(handed, bytes));
-            handedBytes += bytes;
+            applyIndex = entries.getLast().getIndex();
+            applyWindow.add(new ApplyBatch(applyIndex, bytes));
+            applyWindowBytes += bytes;
             bytesSinceSnapshot += bytes;
             effects.add(new Apply(entries));
-            while (!proposals.isEmpty() && proposals.getFirst().index() <= handed) {
+            while (!proposals.isEmpty() && proposals.getFirst().index() <= applyIndex) {
                 Proposal proposal = proposals.removeFirst();
                 effects.add(new Completed(proposal.ticket(), proposal.index()));
             }
         }
-        considerSnapshot();
+        maybeSnapshot();
     }
 
-    private void considerSnapshot() {
+    private void maybeSnapshot() {
         if (snapshotRunning || installing) {
             return;
         }
-        long entries = handed - snapshot.getIndex();
+        long entries = applyIndex - snapshot.getIndex();
         if (!rewriteTickets.isEmpty()) {
             rewritesRunning.addAll(rewriteTickets);
             rewriteTickets.clear();
-            if (entries == 0 && handed == 0) {
+            if (entries == 0 && applyIndex == 0) {
                 finishRewrites();
             } else {
                 takeSnapshot();
@@ -1577,9 +1585,9 @@ final class RaftCore {
     private void takeSnapshot() {
         snapshotRunning = true;
         effects.add(new TakeSnapshot(RaftSnapshotMeta.newBuilder()
-                .setIndex(handed)
-                .setTerm(log.term(handed))
-                .setMembership(log.membershipAt(handed).toWire())
+                .setIndex(applyIndex)
+                .setTerm(log.term(applyIndex))
+                .setMembership(log.membershipAt(applyIndex).toWire())
                 .setId(random.nextLong())
                 .build()));
     }
@@ -1589,7 +1597,7 @@ final class RaftCore {
         boolean rewriting = !rewritesRunning.isEmpty();
         if (meta.getIndex() > snapshot.getIndex()) {
             snapshot = meta;
-            bytesSinceSnapshot = log.bytes(meta.getIndex(), handed);
+            bytesSinceSnapshot = log.bytes(meta.getIndex(), applyIndex);
         }
         compact(rewriting);
         if (rewriting) {
@@ -1612,7 +1620,7 @@ final class RaftCore {
             fail(ticket, Kind.REFUSED, "failed to write snapshot: " + reason);
         }
         rewritesRunning.clear();
-        note(
+        emitLog(
                 true,
                 "failed to write snapshot: " + reason + "; the log grows until a snapshot succeeds, retrying in "
                         + SNAPSHOT_FAILED_RETRY_MILLIS / 1000 + " s");
@@ -1633,8 +1641,8 @@ final class RaftCore {
         Set<Long> inUse = new HashSet<>();
         inUse.add(snapshot.getIndex());
         inUse.addAll(restoring);
-        for (Peer peer : peers.values()) {
-            if (peer.mode == Peer.Mode.SNAPSHOT) {
+        for (FollowerProgress peer : peers.values()) {
+            if (peer.mode == FollowerProgress.Mode.SNAPSHOT) {
                 inUse.add(peer.snapshotIndex);
                 upTo = wholly ? upTo : Math.min(upTo, peer.snapshotIndex);
             }
@@ -1645,28 +1653,28 @@ final class RaftCore {
 
     // Snapshots for members that are behind
 
-    private void beginSnapshot(Peer peer) {
-        peer.mode = Peer.Mode.SNAPSHOT;
+    private void beginSnapshot(FollowerProgress peer) {
+        peer.mode = FollowerProgress.Mode.SNAPSHOT;
         peer.snapshotIndex = snapshot.getIndex();
         peer.snapshotChunk = 0;
         readChunk(peer);
-        note(
+        emitLog(
                 false,
                 "follower is too far behind, sending the snapshot at index " + peer.snapshotIndex + " node.id="
                         + peer.id);
     }
 
-    private void readChunk(Peer peer) {
+    private void readChunk(FollowerProgress peer) {
         peer.snapshotReading = true;
         peer.snapshotMillis = now;
         effects.add(new ReadChunk(peer.id, peer.snapshotIndex, peer.snapshotChunk));
     }
 
-    private void chunkRead(Input.ChunkRead read) {
-        Peer peer = peers.get(read.peer());
+    private void chunkRead(RaftInput.ChunkRead read) {
+        FollowerProgress peer = peers.get(read.peer());
         if (role != Role.LEADER
                 || peer == null
-                || peer.mode != Peer.Mode.SNAPSHOT
+                || peer.mode != FollowerProgress.Mode.SNAPSHOT
                 || peer.snapshotIndex != read.meta().getIndex()
                 || peer.snapshotChunk != read.chunk()) {
             return;
@@ -1683,30 +1691,30 @@ final class RaftCore {
                                 .setLast(read.last())));
     }
 
-    private void chunkReadFailed(Input.ChunkReadFailed failed) {
-        note(true, "failed to read snapshot for follower node.id=" + failed.peer() + ": " + failed.reason());
-        Peer peer = peers.get(failed.peer());
-        if (peer != null && peer.mode == Peer.Mode.SNAPSHOT) {
+    private void chunkReadFailed(RaftInput.ChunkReadFailed failed) {
+        emitLog(true, "failed to read snapshot for follower node.id=" + failed.peer() + ": " + failed.reason());
+        FollowerProgress peer = peers.get(failed.peer());
+        if (peer != null && peer.mode == FollowerProgress.Mode.SNAPSHOT) {
             peer.snapshotReading = false;
             if (peer.snapshotIndex != snapshot.getIndex()) {
-                peer.probeFrom(peer.match + 1);
+                peer.probeFrom(peer.matchIndex + 1);
             }
         }
     }
 
-    private void snapshotAnswer(String from, RaftMessage message, RaftSnapshotAnswer answer) {
-        Peer peer = heardFrom(from, message);
+    private void handleSnapshotResponse(String from, RaftMessage message, RaftSnapshotAnswer answer) {
+        FollowerProgress peer = recordResponse(from, message);
         if (peer == null) {
             return;
         }
         peer.ackedRound = Math.max(peer.ackedRound, answer.getRound());
-        if (peer.mode != Peer.Mode.SNAPSHOT || answer.getIndex() != peer.snapshotIndex) {
+        if (peer.mode != FollowerProgress.Mode.SNAPSHOT || answer.getIndex() != peer.snapshotIndex) {
             return;
         }
         if (answer.getDone()) {
-            peer.match = Math.max(peer.match, peer.snapshotIndex);
-            peer.probeFrom(peer.match + 1);
-            peer.mode = Peer.Mode.REPLICATE;
+            peer.matchIndex = Math.max(peer.matchIndex, peer.snapshotIndex);
+            peer.probeFrom(peer.matchIndex + 1);
+            peer.mode = FollowerProgress.Mode.REPLICATE;
             if (peer.snapshotIndex != snapshot.getIndex()) {
                 compact(false);
             }
@@ -1717,13 +1725,13 @@ final class RaftCore {
     }
 
     private void tickSnapshots() {
-        for (Peer peer : peers.values()) {
-            if (peer.mode != Peer.Mode.SNAPSHOT || now - peer.snapshotMillis < SNAPSHOT_RETRY_MILLIS) {
+        for (FollowerProgress peer : peers.values()) {
+            if (peer.mode != FollowerProgress.Mode.SNAPSHOT || now - peer.snapshotMillis < SNAPSHOT_RETRY_MILLIS) {
                 continue;
             }
             if (!reachable(peer)) {
                 // Do not retain the snapshot and the log after it for an unreachable follower.
-                peer.probeFrom(peer.match + 1);
+                peer.probeFrom(peer.matchIndex + 1);
                 peer.probing = true;
                 peer.sentRound = round;
             } else if (!peer.snapshotReading) {
@@ -1732,34 +1740,34 @@ final class RaftCore {
         }
     }
 
-    private void snapshotChunk(String from, RaftMessage message, RaftSnapshotChunk chunk) {
-        if (!fromLeader(from, message)) {
+    private void handleSnapshotChunk(String from, RaftMessage message, RaftSnapshotChunk chunk) {
+        if (!acceptLeader(from, message)) {
             return;
         }
         leaderRound = Math.max(leaderRound, chunk.getRound());
-        if (installing || broken) {
+        if (installing || diskFailed) {
             return;
         }
         RaftSnapshotMeta meta = chunk.getMeta();
-        if (holds(meta)) {
+        if (containsSnapshotEntry(meta)) {
             if (durable >= meta.getIndex()) {
-                commit = Math.max(commit, meta.getIndex());
-                verified = Math.max(verified, meta.getIndex());
+                commitIndex = Math.max(commitIndex, meta.getIndex());
+                matchIndex = Math.max(matchIndex, meta.getIndex());
                 receiving = null;
-                answerSnapshot(from, meta, 0, true);
+                sendSnapshotResponse(from, meta, 0, true);
             }
             return;
         }
-        Receiving current = receiving;
+        IncomingSnapshot current = receiving;
         if (current == null || !current.meta.equals(meta)) {
-            current = new Receiving(meta);
+            current = new IncomingSnapshot(meta);
             receiving = current;
         }
         if (current.writing) {
             return;
         }
         if (chunk.getChunk() != current.next) {
-            answerSnapshot(from, meta, current.next, false);
+            sendSnapshotResponse(from, meta, current.next, false);
             return;
         }
         current.writing = true;
@@ -1767,50 +1775,50 @@ final class RaftCore {
         effects.add(new WriteChunk(meta, chunk.getChunk(), chunk.getData(), chunk.getLast()));
     }
 
-    private boolean holds(RaftSnapshotMeta meta) {
-        return meta.getIndex() <= commit || log.term(meta.getIndex()) == meta.getTerm();
+    private boolean containsSnapshotEntry(RaftSnapshotMeta meta) {
+        return meta.getIndex() <= commitIndex || log.term(meta.getIndex()) == meta.getTerm();
     }
 
-    private void chunkWritten(Input.ChunkWritten written) {
+    private void chunkWritten(RaftInput.ChunkWritten written) {
         RaftSnapshotMeta meta = written.meta();
         if (written.last()) {
             installing = false;
             receiving = null;
-            log.reset(meta.getIndex(), meta.getTerm(), Membership.of(meta.getMembership()));
+            log.reset(meta.getIndex(), meta.getTerm(), RaftConfiguration.of(meta.getMembership()));
             snapshot = meta;
             bytesSinceSnapshot = 0;
-            commit = meta.getIndex();
-            handed = meta.getIndex();
-            handedWindow.clear();
-            handedBytes = 0;
+            commitIndex = meta.getIndex();
+            applyIndex = meta.getIndex();
+            applyWindow.clear();
+            applyWindowBytes = 0;
             unsavedFrom = Long.MAX_VALUE;
             durable = meta.getIndex();
-            verified = meta.getIndex();
+            matchIndex = meta.getIndex();
             effects.add(new Restore(meta.getIndex()));
             restoring.add(meta.getIndex());
-            note(false, "installed the leader's snapshot at index " + meta.getIndex());
+            emitLog(false, "installed the leader's snapshot at index " + meta.getIndex());
             if (role == Role.FOLLOWER && leader != null) {
-                answerSnapshot(leader, meta, 0, true);
+                sendSnapshotResponse(leader, meta, 0, true);
             }
             return;
         }
-        Receiving current = receiving;
+        IncomingSnapshot current = receiving;
         if (current != null && current.meta.equals(meta) && current.next == written.chunk()) {
             current.writing = false;
             current.next++;
             if (leader != null && role == Role.FOLLOWER) {
-                answerSnapshot(leader, meta, current.next, false);
+                sendSnapshotResponse(leader, meta, current.next, false);
             }
         }
     }
 
-    private void chunkWriteFailed(Input.ChunkWriteFailed failed) {
+    private void chunkWriteFailed(RaftInput.ChunkWriteFailed failed) {
         installing = false;
         receiving = null;
-        note(true, "failed to write the leader's snapshot: " + failed.reason() + "; the leader will resend it");
+        emitLog(true, "failed to write the leader's snapshot: " + failed.reason() + "; the leader will resend it");
     }
 
-    private void answerSnapshot(String to, RaftSnapshotMeta meta, int nextChunk, boolean done) {
+    private void sendSnapshotResponse(String to, RaftSnapshotMeta meta, int nextChunk, boolean done) {
         send(
                 to,
                 message()
@@ -1831,38 +1839,38 @@ final class RaftCore {
         }
         persist();
         if (role == Role.LEADER) {
-            lead();
-        } else if (role == Role.FOLLOWER && leader != null && Math.min(verified, durable) > answeredMatch) {
+            driveReplication();
+        } else if (role == Role.FOLLOWER && leader != null && Math.min(matchIndex, durable) > acknowledgedMatch) {
             sendAppendResponse(leader);
         }
         driveReads();
-        advanceApplication();
+        applyCommitted();
         driveReads();
-        tell();
+        notifyLeadership();
     }
 
-    private void lead() {
-        if (now >= heartbeatMillis) {
-            boolean settled = log.membershipIndex() <= commit;
+    private void driveReplication() {
+        if (now >= heartbeatDeadline) {
+            boolean settled = log.membershipIndex() <= commitIndex;
             peers.values().removeIf(peer -> settled && peer.retiredMillis != 0 && now >= peer.retiredMillis);
             tickSnapshots();
             broadcastHeartbeat();
         }
-        for (Peer peer : peers.values()) {
+        for (FollowerProgress peer : peers.values()) {
             replicate(peer);
-            if (commitToTell && peer.commitTold < Math.min(commit, peer.match)) {
+            if (commitAdvanced && peer.sentCommitIndex < Math.min(commitIndex, peer.matchIndex)) {
                 sendHeartbeat(peer);
             }
         }
-        commitToTell = false;
+        commitAdvanced = false;
     }
 
-    private void tell() {
+    private void notifyLeadership() {
         boolean ready = ready();
-        if (term != toldTerm || ready != toldReady || !Objects.equals(leader, toldLeader)) {
-            toldTerm = term;
-            toldLeader = leader;
-            toldReady = ready;
+        if (term != notifiedTerm || ready != notifiedReady || !Objects.equals(leader, notifiedLeader)) {
+            notifiedTerm = term;
+            notifiedLeader = leader;
+            notifiedReady = ready;
             effects.add(new LeadershipChanged(term, leader, ready));
         }
     }
@@ -1872,15 +1880,15 @@ final class RaftCore {
     }
 
     private void send(String to, RaftMessage.Builder message) {
-        effects.add(prepared(to, message));
+        effects.add(envelope(to, message));
     }
 
     /** Sends a message once what is in memory now is on stable storage. */
     private void sendAfterWrite(String to, RaftMessage.Builder message) {
-        heldForWrite.add(prepared(to, message));
+        heldForWrite.add(envelope(to, message));
     }
 
-    private Send prepared(String to, RaftMessage.Builder message) {
+    private Send envelope(String to, RaftMessage.Builder message) {
         String route = routes.get(to);
         RaftMember member = log.membership().get(to);
         String where = route != null ? route : member != null ? member.getAddress() : "";
@@ -1899,7 +1907,7 @@ final class RaftCore {
         effects.add(new Failed(ticket, kind, reason));
     }
 
-    private void note(boolean warning, String text) {
-        effects.add(new Note(warning, text));
+    private void emitLog(boolean warning, String text) {
+        effects.add(new LogMessage(warning, text));
     }
 }

@@ -20,7 +20,7 @@ final class RaftLog {
     private long startIndex;
     private long startTerm;
     private final List<RaftEntry> entries = new ArrayList<>();
-    private final NavigableMap<Long, Membership> memberships = new TreeMap<>();
+    private final NavigableMap<Long, RaftConfiguration> memberships = new TreeMap<>();
     private long bytes;
 
     /**
@@ -28,7 +28,7 @@ final class RaftLog {
      *
      * @param snapshotIndex the index at which the given membership was in force
      */
-    RaftLog(RaftLogStart start, List<RaftEntry> entries, long snapshotIndex, Membership membership) {
+    RaftLog(RaftLogStart start, List<RaftEntry> entries, long snapshotIndex, RaftConfiguration membership) {
         this.startIndex = start.getIndex();
         this.startTerm = start.getTerm();
         memberships.put(snapshotIndex, membership);
@@ -36,7 +36,7 @@ final class RaftLog {
             this.entries.add(entry);
             bytes += entry.getSerializedSize();
             if (entry.getIndex() > snapshotIndex) {
-                noteMembership(entry);
+                trackMembership(entry);
             }
         }
     }
@@ -93,7 +93,7 @@ final class RaftLog {
         }
         entries.add(entry);
         bytes += entry.getSerializedSize();
-        noteMembership(entry);
+        trackMembership(entry);
     }
 
     /** Deletes the entry at an index and all later ones. */
@@ -126,7 +126,7 @@ final class RaftLog {
     }
 
     /** Replaces the whole log with a snapshot position. */
-    void reset(long index, long term, Membership membership) {
+    void reset(long index, long term, RaftConfiguration membership) {
         entries.clear();
         memberships.clear();
         bytes = 0;
@@ -149,7 +149,7 @@ final class RaftLog {
     }
 
     /** Returns the newest membership, which is in force though it may not be committed yet. */
-    Membership membership() {
+    RaftConfiguration membership() {
         return memberships.lastEntry().getValue();
     }
 
@@ -157,15 +157,15 @@ final class RaftLog {
         return memberships.lastKey();
     }
 
-    Membership membershipAt(long index) {
+    RaftConfiguration membershipAt(long index) {
         var entry = memberships.floorEntry(index);
         return entry == null ? memberships.firstEntry().getValue() : entry.getValue();
     }
 
-    private void noteMembership(RaftEntry entry) {
+    private void trackMembership(RaftEntry entry) {
         if (entry.getType() == RaftEntryType.RAFT_ENTRY_TYPE_MEMBERSHIP) {
             try {
-                memberships.put(entry.getIndex(), Membership.of(RaftMembership.parseFrom(entry.getData())));
+                memberships.put(entry.getIndex(), RaftConfiguration.of(RaftMembership.parseFrom(entry.getData())));
             } catch (InvalidProtocolBufferException e) {
                 throw new IllegalStateException("failed to parse the membership in log entry " + entry.getIndex(), e);
             }

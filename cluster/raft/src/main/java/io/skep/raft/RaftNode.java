@@ -1,16 +1,16 @@
 package io.skep.raft;
 
 import com.google.protobuf.ByteString;
-import io.skep.raft.Effect.Apply;
-import io.skep.raft.Effect.Completed;
-import io.skep.raft.Effect.DiskEffect;
-import io.skep.raft.Effect.Failed;
-import io.skep.raft.Effect.LeadershipChanged;
-import io.skep.raft.Effect.MachineEffect;
-import io.skep.raft.Effect.Note;
-import io.skep.raft.Effect.Restore;
-import io.skep.raft.Effect.Send;
-import io.skep.raft.Effect.TakeSnapshot;
+import io.skep.raft.RaftEffect.Apply;
+import io.skep.raft.RaftEffect.Completed;
+import io.skep.raft.RaftEffect.DiskEffect;
+import io.skep.raft.RaftEffect.Failed;
+import io.skep.raft.RaftEffect.LeadershipChanged;
+import io.skep.raft.RaftEffect.LogMessage;
+import io.skep.raft.RaftEffect.Restore;
+import io.skep.raft.RaftEffect.Send;
+import io.skep.raft.RaftEffect.StateMachineEffect;
+import io.skep.raft.RaftEffect.TakeSnapshot;
 import io.skep.raft.RaftException.Kind;
 import io.skep.wire.RaftEntry;
 import io.skep.wire.RaftEntryType;
@@ -85,24 +85,24 @@ public final class RaftNode implements AutoCloseable {
 
     private record DiskFailure(String reason, long millis) {}
 
-    private record Waiting(CompletableFuture<Long> future, long bytes) {}
+    private record PendingRequest(CompletableFuture<Long> future, long bytes) {}
 
     private final String selfId;
     private final RaftLimits limits;
     private final RaftTransport transport;
-    private final ReplicatedState state;
-    private final Disk disk;
+    private final ReplicatedStateMachine state;
+    private final RaftDisk disk;
     private final SnapshotFiles snapshots;
     private final DiskWorker worker;
     private final RaftCore core;
     private final long startNanos = System.nanoTime();
 
-    private final BlockingQueue<Input> inbox = new LinkedBlockingQueue<>();
+    private final BlockingQueue<RaftInput> inbox = new LinkedBlockingQueue<>();
     private final AtomicLong inboxMessages = new AtomicLong();
     private final AtomicLong inboxBytes = new AtomicLong();
     private final BlockingQueue<List<DiskEffect>> diskWork = new LinkedBlockingQueue<>();
     private final BlockingQueue<Runnable> stateWork = new LinkedBlockingQueue<>();
-    private final Map<Long, Waiting> waiting = new ConcurrentHashMap<>();
+    private final Map<Long, PendingRequest> waiting = new ConcurrentHashMap<>();
     private final AtomicLong tickets = new AtomicLong();
     private final AtomicLong proposedBytes = new AtomicLong();
     private final Object proposing = new Object();
@@ -119,7 +119,8 @@ public final class RaftNode implements AutoCloseable {
     /** Confined to the state machine thread. */
     private boolean stateEnds;
 
-    private RaftNode(RaftSettings settings, RaftTransport transport, ReplicatedState state, RaftFiles.Opened opened) {
+    private RaftNode(
+            RaftSettings settings, RaftTransport transport, ReplicatedStateMachine state, RaftStorage.Opened opened) {
         this.selfId = settings.selfId();
         this.limits = settings.limits();
         this.transport = transport;
@@ -139,40 +140,41 @@ public final class RaftNode implements AutoCloseable {
                 now());
     }
 
-    /** Begins a log of which this is the only member; see {@link RaftFiles#bootstrap}. */
-    public static RaftNode bootstrap(RaftSettings settings, RaftTransport transport, ReplicatedState state)
+    /** Begins a log of which this is the only member; see {@link RaftStorage#bootstrap}. */
+    public static RaftNode bootstrap(RaftSettings settings, RaftTransport transport, ReplicatedStateMachine state)
             throws IOException {
-        return start(settings, transport, state, RaftFiles::bootstrap);
+        return start(settings, transport, state, RaftStorage::bootstrap);
     }
 
     /** Opens the existing log, or waits for a leader with an empty one. */
-    public static RaftNode join(RaftSettings settings, RaftTransport transport, ReplicatedState state)
+    public static RaftNode join(RaftSettings settings, RaftTransport transport, ReplicatedStateMachine state)
             throws IOException {
-        return start(settings, transport, state, RaftFiles::join);
+        return start(settings, transport, state, RaftStorage::join);
     }
 
     /** Opens the existing log. */
-    public static RaftNode open(RaftSettings settings, RaftTransport transport, ReplicatedState state)
+    public static RaftNode open(RaftSettings settings, RaftTransport transport, ReplicatedStateMachine state)
             throws IOException {
-        return start(settings, transport, state, RaftFiles::open);
+        return start(settings, transport, state, RaftStorage::open);
     }
 
     /** Opens the existing log as its only member. */
-    public static RaftNode forceNew(RaftSettings settings, RaftTransport transport, ReplicatedState state)
+    public static RaftNode forceNewCluster(RaftSettings settings, RaftTransport transport, ReplicatedStateMachine state)
             throws IOException {
-        return start(settings, transport, state, RaftFiles::forceNew);
+        return start(settings, transport, state, RaftStorage::forceNewCluster);
     }
 
     @FunctionalInterface
     private interface Opener {
-        RaftFiles.Opened open(Disk disk, RaftSettings settings) throws IOException;
+        RaftStorage.Opened open(RaftDisk disk, RaftSettings settings) throws IOException;
     }
 
-    private static RaftNode start(RaftSettings settings, RaftTransport transport, ReplicatedState state, Opener opener)
+    private static RaftNode start(
+            RaftSettings settings, RaftTransport transport, ReplicatedStateMachine state, Opener opener)
             throws IOException {
-        Disk disk = new FileDisk(settings.directory());
+        RaftDisk disk = new FileDisk(settings.directory());
         try {
-            RaftFiles.Opened opened = opener.open(disk, settings);
+            RaftStorage.Opened opened = opener.open(disk, settings);
             opened.notes().forEach(note -> LOG.warn("raft: {}", note));
             if (opened.snapshot().getIndex() > 0) {
                 try (SnapshotFiles.Reader reader =
@@ -191,9 +193,9 @@ public final class RaftNode implements AutoCloseable {
 
     private void run() {
         publishMembers();
-        threads.add(new Thread(() -> guard(this::events), "raft-events"));
-        threads.add(new Thread(() -> guard(this::disk), "raft-disk"));
-        threads.add(new Thread(() -> guard(this::state), "raft-state"));
+        threads.add(new Thread(() -> guard(this::runEventLoop), "raft-events"));
+        threads.add(new Thread(() -> guard(this::runDiskLoop), "raft-disk"));
+        threads.add(new Thread(() -> guard(this::runApplyLoop), "raft-state"));
         for (Thread thread : threads) {
             thread.setDaemon(true);
             thread.start();
@@ -206,7 +208,7 @@ public final class RaftNode implements AutoCloseable {
 
             @Override
             public void disconnected(String nodeId) {
-                inbox.add(new Input.Disconnected(nodeId));
+                inbox.add(new RaftInput.Disconnected(nodeId));
             }
         });
     }
@@ -268,39 +270,39 @@ public final class RaftNode implements AutoCloseable {
                 // Later entries may build on this one, so none of this term may follow it.
                 refusedTerm = term;
                 String reason = "uncommitted entries exceed " + limits.proposalBytes() + " bytes";
-                inbox.add(new Input.GiveUp(reason));
+                inbox.add(new RaftInput.StepDown(reason));
                 return CompletableFuture.failedFuture(new RaftException(Kind.NOT_LEADER, reason));
             }
-            return request(entry.size(), ticket -> new Input.Propose(ticket, term, entry));
+            return request(entry.size(), ticket -> new RaftInput.Propose(ticket, term, entry));
         }
     }
 
     /** Completes when everything that was committed anywhere before the call is applied here. */
     public CompletableFuture<Void> readBarrier() {
-        return request(0, Input.Read::new).thenApply(index -> null);
+        return request(0, RaftInput.Read::new).thenApply(index -> null);
     }
 
     public CompletableFuture<Void> putMember(String nodeId, String address) {
-        return request(0, ticket -> new Input.PutMember(ticket, nodeId, address))
+        return request(0, ticket -> new RaftInput.PutMember(ticket, nodeId, address))
                 .thenApply(index -> null);
     }
 
     public CompletableFuture<Void> removeMember(String nodeId) {
-        return request(0, ticket -> new Input.RemoveMember(ticket, nodeId)).thenApply(index -> null);
+        return request(0, ticket -> new RaftInput.RemoveMember(ticket, nodeId)).thenApply(index -> null);
     }
 
     public CompletableFuture<Void> transferLeadership() {
-        return request(0, Input.Transfer::new).thenApply(index -> null);
+        return request(0, RaftInput.TransferLeadership::new).thenApply(index -> null);
     }
 
     /** Re-encrypts all files with the current key. Completes when no file uses another key. */
     public CompletableFuture<Void> rewriteWithCurrentKey() {
-        return request(0, Input.Rewrite::new).thenApply(index -> null);
+        return request(0, RaftInput.Rewrite::new).thenApply(index -> null);
     }
 
     /** Adds a hint about a member's address, which is used until the member reports its own. */
     public void learnAddress(String nodeId, String address) {
-        inbox.add(new Input.LearnAddress(nodeId, address));
+        inbox.add(new RaftInput.LearnAddress(nodeId, address));
     }
 
     /** Transfers leadership if possible, waiting up to 1.5 s, and stops. */
@@ -341,14 +343,14 @@ public final class RaftNode implements AutoCloseable {
         }
     }
 
-    private CompletableFuture<Long> request(long bytes, LongFunction<Input> input) {
+    private CompletableFuture<Long> request(long bytes, LongFunction<RaftInput> input) {
         long ticket = tickets.incrementAndGet();
         CompletableFuture<Long> future = new CompletableFuture<>();
-        waiting.put(ticket, new Waiting(future, bytes));
+        waiting.put(ticket, new PendingRequest(future, bytes));
         inbox.add(input.apply(ticket));
         if (stopping) {
             // The events thread may have ended before it saw the request.
-            settle(ticket, 0, closed());
+            completeRequest(ticket, 0, closed());
         }
         return future;
     }
@@ -357,8 +359,8 @@ public final class RaftNode implements AutoCloseable {
         return new RaftException(Kind.UNKNOWN, "this manager is stopping");
     }
 
-    private void settle(long ticket, long index, @Nullable RaftException failure) {
-        Waiting request = waiting.remove(ticket);
+    private void completeRequest(long ticket, long index, @Nullable RaftException failure) {
+        PendingRequest request = waiting.remove(ticket);
         if (request == null) {
             return;
         }
@@ -375,7 +377,7 @@ public final class RaftNode implements AutoCloseable {
         if (inboxMessages.get() < INBOX_MESSAGES_MAX && inboxBytes.get() < INBOX_BYTES_MAX && !stopping) {
             inboxMessages.incrementAndGet();
             inboxBytes.addAndGet(bytes);
-            inbox.add(new Input.Received(from, message));
+            inbox.add(new RaftInput.Received(from, message));
         }
     }
 
@@ -408,22 +410,22 @@ public final class RaftNode implements AutoCloseable {
     void stop() {
         stopping = true;
         // Any input wakes the events thread.
-        inbox.add(new Input.Applied(0));
+        inbox.add(new RaftInput.Applied(0));
     }
 
-    private void events() throws InterruptedException {
-        List<Input> batch = new ArrayList<>();
+    private void runEventLoop() throws InterruptedException {
+        List<RaftInput> batch = new ArrayList<>();
         try {
             while (!stopping) {
                 long wait = core.deadline() - now();
-                Input first = wait <= 0 ? inbox.poll() : inbox.poll(wait, TimeUnit.MILLISECONDS);
+                RaftInput first = wait <= 0 ? inbox.poll() : inbox.poll(wait, TimeUnit.MILLISECONDS);
                 batch.clear();
                 if (first != null) {
                     batch.add(first);
                     inbox.drainTo(batch, BATCH_MAX - 1);
                 }
-                for (Input input : batch) {
-                    if (input instanceof Input.Received received) {
+                for (RaftInput input : batch) {
+                    if (input instanceof RaftInput.Received received) {
                         inboxMessages.decrementAndGet();
                         inboxBytes.addAndGet(-received.message().getSerializedSize());
                     }
@@ -437,9 +439,9 @@ public final class RaftNode implements AutoCloseable {
         }
     }
 
-    private void perform(List<Effect> effects) {
+    private void perform(List<RaftEffect> effects) {
         List<DiskEffect> forDisk = new ArrayList<>();
-        for (Effect effect : effects) {
+        for (RaftEffect effect : effects) {
             if (effect instanceof DiskEffect work) {
                 forDisk.add(work);
             }
@@ -447,17 +449,17 @@ public final class RaftNode implements AutoCloseable {
         if (!forDisk.isEmpty()) {
             diskWork.add(forDisk);
         }
-        for (Effect effect : effects) {
+        for (RaftEffect effect : effects) {
             switch (effect) {
                 case Send send -> transport.send(send.to(), send.address(), send.message());
-                case Note note -> {
+                case LogMessage note -> {
                     if (note.warning()) {
                         LOG.warn("raft: {}", note.text());
                     } else {
                         LOG.info("raft: {}", note.text());
                     }
                 }
-                case MachineEffect work -> stateWork.add(() -> perform(work));
+                case StateMachineEffect work -> stateWork.add(() -> perform(work));
                 case DiskEffect work -> {
                     // Handed over above, so that the disk works while messages are sent.
                 }
@@ -467,7 +469,7 @@ public final class RaftNode implements AutoCloseable {
     }
 
     private void publishMembers() {
-        List<Member> newMembers = core.views().stream()
+        List<Member> newMembers = core.memberViews().stream()
                 .map(view -> new Member(view.nodeId(), view.address(), view.voter(), view.leader(), view.reachable()))
                 .toList();
         if (!newMembers.equals(members)) {
@@ -476,7 +478,7 @@ public final class RaftNode implements AutoCloseable {
         }
     }
 
-    private void disk() throws InterruptedException, IOException {
+    private void runDiskLoop() throws InterruptedException, IOException {
         List<List<DiskEffect>> taken = new ArrayList<>();
         try {
             boolean end = false;
@@ -489,9 +491,9 @@ public final class RaftNode implements AutoCloseable {
                     effects.addAll(work);
                     end |= work.isEmpty();
                 }
-                List<Input> results = worker.perform(effects);
-                for (Input result : results) {
-                    if (result instanceof Input.PersistFailed failed) {
+                List<RaftInput> results = worker.perform(effects);
+                for (RaftInput result : results) {
+                    if (result instanceof RaftInput.PersistFailed failed) {
                         diskFailure = new DiskFailure(failed.reason(), now());
                     }
                 }
@@ -506,7 +508,7 @@ public final class RaftNode implements AutoCloseable {
         }
     }
 
-    private void state() throws InterruptedException {
+    private void runApplyLoop() throws InterruptedException {
         try {
             while (!stateEnds) {
                 stateWork.take().run();
@@ -517,16 +519,16 @@ public final class RaftNode implements AutoCloseable {
         } finally {
             // Makes request() settle what comes from now on.
             stopping = true;
-            tell(new Leadership(leadership.term(), null, false));
+            publishLeadership(new Leadership(leadership.term(), null, false));
             transport.stop();
             for (long ticket : List.copyOf(waiting.keySet())) {
-                settle(ticket, 0, closed());
+                completeRequest(ticket, 0, closed());
             }
             stopped.complete(null);
         }
     }
 
-    private void perform(MachineEffect effect) {
+    private void perform(StateMachineEffect effect) {
         switch (effect) {
             case Apply apply -> {
                 for (RaftEntry entry : apply.entries()) {
@@ -534,7 +536,7 @@ public final class RaftNode implements AutoCloseable {
                         state.apply(entry.getIndex(), entry.getData());
                     }
                 }
-                inbox.add(new Input.Applied(apply.entries().getLast().getIndex()));
+                inbox.add(new RaftInput.Applied(apply.entries().getLast().getIndex()));
             }
             case Restore restore -> {
                 try (SnapshotFiles.Reader reader = snapshots.read(restore.index())) {
@@ -542,34 +544,36 @@ public final class RaftNode implements AutoCloseable {
                 } catch (IOException e) {
                     throw new IllegalStateException("failed to restore the leader's snapshot", e);
                 }
-                inbox.add(new Input.Applied(restore.index()));
+                inbox.add(new RaftInput.Applied(restore.index()));
             }
             case TakeSnapshot take -> {
-                ReplicatedState.Frozen frozen = state.freeze();
+                ReplicatedStateMachine.Snapshot frozen = state.snapshot();
                 Thread writer = new Thread(() -> write(take, frozen), "raft-snapshot");
                 writer.setDaemon(true);
                 snapshotWriters.removeIf(each -> !each.isAlive());
                 snapshotWriters.add(writer);
                 writer.start();
             }
-            case Completed completed -> settle(completed.ticket(), completed.index(), null);
-            case Failed failed -> settle(failed.ticket(), 0, new RaftException(failed.kind(), failed.reason()));
-            case LeadershipChanged changed -> tell(new Leadership(changed.term(), changed.leader(), changed.ready()));
+            case Completed completed -> completeRequest(completed.ticket(), completed.index(), null);
+            case Failed failed ->
+                completeRequest(failed.ticket(), 0, new RaftException(failed.kind(), failed.reason()));
+            case LeadershipChanged changed ->
+                publishLeadership(new Leadership(changed.term(), changed.leader(), changed.ready()));
         }
     }
 
-    private void write(TakeSnapshot take, ReplicatedState.Frozen frozen) {
+    private void write(TakeSnapshot take, ReplicatedStateMachine.Snapshot frozen) {
         try {
             snapshots.write(take.meta(), frozen::writeTo);
-            inbox.add(new Input.SnapshotTaken(take.meta()));
+            inbox.add(new RaftInput.SnapshotTaken(take.meta()));
         } catch (IOException | RuntimeException e) {
             LOG.debug("raft: failed to write snapshot at index {}", take.meta().getIndex(), e);
-            inbox.add(new Input.SnapshotFailed(
+            inbox.add(new RaftInput.SnapshotFailed(
                     take.meta().getIndex(), Objects.requireNonNullElse(e.getMessage(), e.toString())));
         }
     }
 
-    private void tell(Leadership newLeadership) {
+    private void publishLeadership(Leadership newLeadership) {
         leadership = newLeadership;
         for (Consumer<Leadership> listener : listeners) {
             listener.accept(newLeadership);

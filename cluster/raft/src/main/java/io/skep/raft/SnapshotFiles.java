@@ -2,9 +2,9 @@ package io.skep.raft;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.skep.raft.SealedFile.BadFrameException;
-import io.skep.raft.SealedFile.Frame;
-import io.skep.raft.SealedFile.Purpose;
+import io.skep.raft.EncryptedFrameFile.BadFrameException;
+import io.skep.raft.EncryptedFrameFile.Frame;
+import io.skep.raft.EncryptedFrameFile.Purpose;
 import io.skep.wire.RaftSnapshotEnd;
 import io.skep.wire.RaftSnapshotMeta;
 import java.io.IOException;
@@ -36,16 +36,16 @@ final class SnapshotFiles {
         void writeTo(OutputStream out) throws IOException;
     }
 
-    private final Disk disk;
+    private final RaftDisk disk;
     private final KeyRing keys;
 
-    SnapshotFiles(Disk disk, KeyRing keys) {
+    SnapshotFiles(RaftDisk disk, KeyRing keys) {
         this.disk = disk;
         this.keys = keys;
     }
 
     /** Deletes what was not finished. Called once, before anything is written. */
-    void tidy() throws IOException {
+    void deleteTemporaryFiles() throws IOException {
         for (String name : disk.list()) {
             if (name.startsWith(PREFIX) && name.endsWith(TEMPORARY)) {
                 disk.delete(name);
@@ -106,7 +106,7 @@ final class SnapshotFiles {
     final class Writer extends OutputStream {
         private final RaftSnapshotMeta meta;
         private final String temporary;
-        private final SealedFile file;
+        private final EncryptedFrameFile file;
         private final byte[] buffer = new byte[CHUNK_BYTES];
         private int buffered;
         private int chunks;
@@ -116,7 +116,7 @@ final class SnapshotFiles {
         private Writer(RaftSnapshotMeta meta) throws IOException {
             this.meta = meta;
             this.temporary = name(meta.getIndex()) + "-" + Long.toHexString(System.identityHashCode(this)) + TEMPORARY;
-            this.file = SealedFile.create(disk, temporary, Purpose.SNAPSHOT, keys.current());
+            this.file = EncryptedFrameFile.create(disk, temporary, Purpose.SNAPSHOT, keys.current());
             try {
                 file.append(META, meta.toByteArray());
             } catch (IOException | RuntimeException e) {
@@ -189,7 +189,7 @@ final class SnapshotFiles {
 
     /** Reads one snapshot. Throws DAMAGED if it is corrupt or incomplete. */
     final class Reader extends InputStream {
-        private final SealedFile file;
+        private final EncryptedFrameFile file;
         private final RaftSnapshotMeta meta;
         private final long firstChunk;
         private long next;
@@ -198,7 +198,7 @@ final class SnapshotFiles {
         private @Nullable InputStream chunk;
 
         private Reader(long index) throws IOException {
-            file = SealedFile.open(disk, name(index), Purpose.SNAPSHOT, keys);
+            file = EncryptedFrameFile.open(disk, name(index), Purpose.SNAPSHOT, keys);
             try {
                 Frame frame = frame(file.headerBytes(), META);
                 meta = RaftSnapshotMeta.parseFrom(frame.payload());
@@ -206,7 +206,7 @@ final class SnapshotFiles {
                 next = firstChunk;
             } catch (InvalidProtocolBufferException e) {
                 file.close();
-                throw SealedFile.damaged(file.where(), file.headerBytes(), "failed to parse record");
+                throw EncryptedFrameFile.corrupt(file.location(), file.headerBytes(), "failed to parse record");
             } catch (IOException | RuntimeException e) {
                 file.close();
                 throw e;
@@ -219,9 +219,10 @@ final class SnapshotFiles {
 
         /** Returns the chunk of a number; the snapshot must have it. */
         Chunk chunk(int number) throws IOException {
-            Frame frame = frame(firstChunk + (long) number * (CHUNK_BYTES + SealedFile.FRAME_OVERHEAD_BYTES), CHUNK);
+            Frame frame =
+                    frame(firstChunk + (long) number * (CHUNK_BYTES + EncryptedFrameFile.FRAME_OVERHEAD_BYTES), CHUNK);
             // Another chunk would be followed by the end, and so leave room for two frames.
-            return new Chunk(frame.payload(), file.size() - frame.end() < 2 * SealedFile.FRAME_OVERHEAD_BYTES);
+            return new Chunk(frame.payload(), file.size() - frame.end() < 2 * EncryptedFrameFile.FRAME_OVERHEAD_BYTES);
         }
 
         @Override
@@ -261,7 +262,8 @@ final class SnapshotFiles {
             if (frame.type() == END) {
                 RaftSnapshotEnd end = RaftSnapshotEnd.parseFrom(frame.payload());
                 if (end.getChunks() != chunks || end.getBytes() != bytes) {
-                    throw SealedFile.damaged(file.where(), next, "the snapshot size does not match its end record");
+                    throw EncryptedFrameFile.corrupt(
+                            file.location(), next, "the snapshot size does not match its end record");
                 }
                 return false;
             }
@@ -276,11 +278,11 @@ final class SnapshotFiles {
             try {
                 Frame frame = file.read(offset, 2 * CHUNK_BYTES);
                 if (type != 0 && frame.type() != type) {
-                    throw SealedFile.damaged(file.where(), offset, "unexpected record type");
+                    throw EncryptedFrameFile.corrupt(file.location(), offset, "unexpected record type");
                 }
                 return frame;
             } catch (BadFrameException e) {
-                throw SealedFile.damaged(file.where(), offset, String.valueOf(e.getMessage()));
+                throw EncryptedFrameFile.corrupt(file.location(), offset, String.valueOf(e.getMessage()));
             }
         }
 

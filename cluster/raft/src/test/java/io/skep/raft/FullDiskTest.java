@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a manager that starts with two log entries on a disk where every write fails. */
 class FullDiskTest {
-    private static List<Effect> readAfterFailedWrite(String... voters) {
-        Membership membership = Membership.EMPTY;
+    private static List<RaftEffect> readAfterFailedWrite(String... voters) {
+        RaftConfiguration membership = RaftConfiguration.EMPTY;
         for (String id : voters) {
             membership = membership.with(RaftMember.newBuilder()
                     .setNodeId(id)
@@ -34,7 +34,7 @@ class FullDiskTest {
                                 membership.toWire().toByteString()),
                         entry(2, RaftEntryType.RAFT_ENTRY_TYPE_DATA, ByteString.copyFromUtf8("stored"))),
                 0,
-                Membership.EMPTY);
+                RaftConfiguration.EMPTY);
         RaftHardState state = RaftHardState.newBuilder()
                 .setTerm(1)
                 .setGroup(1)
@@ -51,7 +51,7 @@ class FullDiskTest {
                 RaftSnapshotMeta.getDefaultInstance(),
                 0);
         core.step(0, List.of());
-        return core.step(1, List.of(new Input.PersistFailed(1, "No space left on device"), new Input.Read(7)));
+        return core.step(1, List.of(new RaftInput.PersistFailed(1, "No space left on device"), new RaftInput.Read(7)));
     }
 
     private static RaftEntry entry(long index, RaftEntryType type, ByteString data) {
@@ -65,12 +65,12 @@ class FullDiskTest {
 
     @Test
     void theOnlyVoterAppliesItsLogAndServesReads() {
-        assertThat(readAfterFailedWrite("a")).contains(new Effect.Completed(7, 2));
+        assertThat(readAfterFailedWrite("a")).contains(new RaftEffect.Completed(7, 2));
     }
 
     @Test
-    void oneOfSeveralVotersDoesNeither() {
+    void oneOfSeveralVotersNeitherAppliesNorServesReads() {
         assertThat(readAfterFailedWrite("a", "b"))
-                .noneMatch(effect -> effect instanceof Effect.Completed || effect instanceof Effect.Apply);
+                .noneMatch(effect -> effect instanceof RaftEffect.Completed || effect instanceof RaftEffect.Apply);
     }
 }

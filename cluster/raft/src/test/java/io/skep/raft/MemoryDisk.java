@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** An in-memory disk that can be full, can lose power during any operation, and then loses unsynced data. */
-final class MemoryDisk implements Disk {
+final class MemoryDisk implements RaftDisk {
     /** Thrown when power is lost during an operation. */
     static final class PowerLoss extends Error {
         private static final long serialVersionUID = 1;

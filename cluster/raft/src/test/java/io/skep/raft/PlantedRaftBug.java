@@ -10,10 +10,10 @@ import java.util.stream.Collectors;
  * A bug that breaks one of Raft's safety rules, and that the simulation must find.
  *
  * @param type the class to change
- * @param right code that occurs exactly once in its source, ignoring whitespace and comments
- * @param wrong the replacement
+ * @param original code that occurs exactly once in its source, ignoring whitespace and comments
+ * @param replacement the replacement
  */
-record PlantedRaftBug(Rule rule, String name, String type, String right, String wrong) {
+record PlantedRaftBug(Rule rule, String name, String type, String original, String replacement) {
     static final List<PlantedRaftBug> ALL = List.of(
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
@@ -25,8 +25,8 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.PERSISTENCE,
                     "a vote in a known term is not stored",
                     "RaftCore",
-                    "vote = from; hardStateDirty = true;",
-                    "vote = from;"),
+                    "votedFor = from; hardStateDirty = true;",
+                    "votedFor = from;"),
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
                     "a candidate asks before its term is synced",
@@ -37,14 +37,14 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.PERSISTENCE,
                     "a new term is not stored",
                     "RaftCore",
-                    "vote = \"\"; hardStateDirty = true;",
-                    "vote = \"\";"),
+                    "votedFor = \"\"; hardStateDirty = true;",
+                    "votedFor = \"\";"),
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
                     "a restart forgets the vote",
                     "RaftCore",
-                    "this.vote = hardState.getVote();",
-                    "this.vote = \"\";"),
+                    "this.votedFor = hardState.getVote();",
+                    "this.votedFor = \"\";"),
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
                     "a restart takes the term from the log",
@@ -55,8 +55,8 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.PERSISTENCE,
                     "entries are acknowledged before they are synced",
                     "RaftCore",
-                    ".setMatch(Math.min(verified, durable))",
-                    ".setMatch(verified)"),
+                    ".setMatch(Math.min(matchIndex, durable))",
+                    ".setMatch(matchIndex)"),
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
                     "the log is not synced",
@@ -66,23 +66,27 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
                     "the name of a new segment is not synced",
-                    "LogFiles",
+                    "WriteAheadLog",
                     "segment.name()); disk.syncDirectory();",
                     "segment.name());"),
             new PlantedRaftBug(
                     Rule.PERSISTENCE,
                     "the last writes of a killed process are not synced",
-                    "LogFiles",
+                    "WriteAheadLog",
                     "if (isLast) { file.sync();",
                     "if (false) { file.sync();"),
             new PlantedRaftBug(
-                    Rule.ELECTIONS, "two votes in a term", "RaftCore", "&& (vote.isEmpty() || vote.equals(from))", ""),
+                    Rule.ELECTIONS,
+                    "two votes in a term",
+                    "RaftCore",
+                    "&& (votedFor.isEmpty() || votedFor.equals(from))",
+                    ""),
             new PlantedRaftBug(
                     Rule.ELECTIONS,
                     "stepping down clears the vote",
                     "RaftCore",
                     "boolean leaderChanged =",
-                    "vote = \"\"; boolean leaderChanged ="),
+                    "votedFor = \"\"; boolean leaderChanged ="),
             new PlantedRaftBug(
                     Rule.ELECTIONS,
                     "logs are compared by length only",
@@ -110,7 +114,7 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
             new PlantedRaftBug(
                     Rule.ELECTIONS,
                     "half of the voters are a majority",
-                    "Membership",
+                    "RaftConfiguration",
                     "voters / 2 + 1",
                     "(voters + 1) / 2"),
             new PlantedRaftBug(
@@ -129,26 +133,26 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.REPLICATION,
                     "the term of the previous entry is not checked",
                     "RaftCore",
-                    "previous > commit && log.term(previous) != append.getPreviousTerm()",
+                    "previous > commitIndex && log.term(previous) != append.getPreviousTerm()",
                     "previous > log.lastIndex()"),
             new PlantedRaftBug(
                     Rule.REPLICATION,
                     "a late append truncates matching entries",
                     "RaftCore",
-                    "index <= commit || log.term(index) == entry.getTerm()",
-                    "index <= commit"),
+                    "index <= commitIndex || log.term(index) == entry.getTerm()",
+                    "index <= commitIndex"),
             new PlantedRaftBug(
                     Rule.REPLICATION,
                     "conflicting entries are kept",
                     "RaftCore",
-                    "index <= commit || log.term(index) == entry.getTerm()",
+                    "index <= commitIndex || log.term(index) == entry.getTerm()",
                     "index <= log.lastIndex()"),
             new PlantedRaftBug(
                     Rule.REPLICATION,
                     "a match with the previous leader counts for the next",
                     "RaftCore",
-                    "verified = commit; answeredMatch",
-                    "answeredMatch"),
+                    "matchIndex = commitIndex; acknowledgedMatch",
+                    "acknowledgedMatch"),
             new PlantedRaftBug(
                     Rule.COMMITMENT,
                     "entries of earlier terms are committed by counting",
@@ -159,49 +163,49 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.COMMITMENT,
                     "the leader counts its unsynced entries",
                     "RaftCore",
-                    "counted(id, durable,",
-                    "counted(id, log.lastIndex(),"),
+                    "voterValue(id, durable,",
+                    "voterValue(id, log.lastIndex(),"),
             new PlantedRaftBug(
                     Rule.COMMITMENT,
                     "the leader counts entries that it has only sent",
                     "RaftCore",
-                    "peer -> peer.match))",
-                    "peer -> peer.next - 1))"),
+                    "peer -> peer.matchIndex))",
+                    "peer -> peer.nextIndex - 1))"),
             new PlantedRaftBug(
                     Rule.COMMITMENT,
                     "a follower commits entries that it has not compared",
                     "RaftCore",
-                    "Math.min(append.getCommit(), verified)",
+                    "Math.min(append.getCommit(), matchIndex)",
                     "append.getCommit()"),
             new PlantedRaftBug(
                     Rule.COMMITMENT,
                     "uncommitted entries are applied",
                     "RaftCore",
-                    "long limit = Math.min(commit, durable);",
+                    "long limit = Math.min(commitIndex, durable);",
                     "long limit = durable;"),
             new PlantedRaftBug(
                     Rule.COMMITMENT,
                     "a manager that lost its disk still counts",
-                    "Membership",
+                    "RaftConfiguration",
                     " && member.getIncarnation() == incarnation",
                     ""),
             new PlantedRaftBug(
                     Rule.SNAPSHOTS,
                     "a snapshot has the newest configuration",
                     "RaftCore",
-                    "log.membershipAt(handed)",
+                    "log.membershipAt(applyIndex)",
                     "log.membership()"),
             new PlantedRaftBug(
                     Rule.SNAPSHOTS,
                     "a snapshot has the current term",
                     "RaftCore",
-                    ".setTerm(log.term(handed))",
+                    ".setTerm(log.term(applyIndex))",
                     ".setTerm(term)"),
             new PlantedRaftBug(
                     Rule.SNAPSHOTS,
                     "a snapshot replaces a log that has its entries",
                     "RaftCore",
-                    "if (holds(meta)) {",
+                    "if (containsSnapshotEntry(meta)) {",
                     "if (false) {"),
             new PlantedRaftBug(
                     Rule.SNAPSHOTS, "a chunk is skipped", "RaftCore", "current.next++;", "current.next += 2;"),
@@ -209,26 +213,26 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.SNAPSHOTS,
                     "the configuration of a snapshot is ignored",
                     "RaftCore",
-                    "Membership.of(meta.getMembership()));",
+                    "RaftConfiguration.of(meta.getMembership()));",
                     "log.membership());"),
             new PlantedRaftBug(
                     Rule.SNAPSHOTS,
                     "the log is compacted past the snapshot",
                     "RaftCore",
                     "long upTo = snapshot.getIndex();",
-                    "long upTo = handed;"),
+                    "long upTo = applyIndex;"),
             new PlantedRaftBug(Rule.SNAPSHOTS, "a snapshot is not synced", "SnapshotFiles", "file.sync();", ""),
             new PlantedRaftBug(
                     Rule.MEMBERSHIP,
                     "two changes are uncommitted at once",
                     "RaftCore",
-                    "&& log.membershipIndex() <= commit && transferTarget",
+                    "&& log.membershipIndex() <= commitIndex && transferTarget",
                     "&& transferTarget"),
             new PlantedRaftBug(
                     Rule.MEMBERSHIP,
                     "a new leader changes the membership at once",
                     "RaftCore",
-                    "&& commit >= firstOwnIndex &&",
+                    "&& commitIndex >= termStartIndex &&",
                     "&&"),
             new PlantedRaftBug(
                     Rule.MEMBERSHIP,
@@ -252,13 +256,13 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
                     Rule.READS,
                     "a new leader reads before it has committed",
                     "RaftCore",
-                    "leaderReads.isEmpty() || commit < firstOwnIndex",
+                    "leaderReads.isEmpty() || commitIndex < termStartIndex",
                     "leaderReads.isEmpty()"),
             new PlantedRaftBug(
                     Rule.READS,
                     "a read does not wait for the state machine",
                     "RaftCore",
-                    "if (waiting.index() <= handed) {",
+                    "if (waiting.index() <= applyIndex) {",
                     "if (true) {"),
             new PlantedRaftBug(
                     Rule.READS,
@@ -278,12 +282,12 @@ record PlantedRaftBug(Rule rule, String name, String type, String right, String 
 
     /** Returns the source with the bug planted and without comments. */
     String plant(String source) {
-        return matcher(source).replaceFirst(Matcher.quoteReplacement(wrong));
+        return matcher(source).replaceFirst(Matcher.quoteReplacement(replacement));
     }
 
     private Matcher matcher(String source) {
         String code = LITERAL_OR_COMMENT.matcher(source).replaceAll(match -> match.group(1) == null ? " " : "$1");
-        String pattern = right.chars()
+        String pattern = original.chars()
                 .filter(c -> !Character.isWhitespace(c))
                 .mapToObj(c -> Pattern.quote(Character.toString(c)))
                 .collect(Collectors.joining("\\s*"));

@@ -40,7 +40,7 @@ final class PlantedRaftBugTest {
     }
 
     @Test
-    void allBugsFitTheSources() throws IOException {
+    void everyBugMatchesTheSourceOnce() throws IOException {
         for (PlantedRaftBug bug : PlantedRaftBug.ALL) {
             assertThat(bug.occurrences(source(bug))).as("%s", bug).isEqualTo(1);
         }
@@ -52,10 +52,10 @@ final class PlantedRaftBugTest {
 
     @ParameterizedTest
     @MethodSource("bugs")
-    void theSimulationFinds(PlantedRaftBug bug) throws Exception {
+    void simulationDetects(PlantedRaftBug bug) throws Exception {
         compile(bug);
         String found = "";
-        try (URLClassLoader loader = new Mutated(directory)) {
+        try (URLClassLoader loader = new MutatedClassLoader(directory)) {
             Class<?> simulation = loader.loadClass(RaftSimulation.class.getName());
             Constructor<?> constructor = simulation.getDeclaredConstructor(long.class, boolean.class);
             Method run = simulation.getDeclaredMethod("run");
@@ -82,8 +82,8 @@ final class PlantedRaftBugTest {
     }
 
     /** Loads this package again, with the classes in a directory in place of the real ones. */
-    private static final class Mutated extends URLClassLoader {
-        Mutated(Path directory) throws IOException {
+    private static final class MutatedClassLoader extends URLClassLoader {
+        MutatedClassLoader(Path directory) throws IOException {
             super(
                     new URL[] {directory.toUri().toURL(), location(RaftCore.class), location(RaftSimulation.class)},
                     RaftCore.class.getClassLoader());

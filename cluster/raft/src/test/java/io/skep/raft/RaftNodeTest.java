@@ -45,7 +45,7 @@ final class RaftNodeTest {
     private final MemoryTransport.Net net = new MemoryTransport.Net();
     private final Map<String, RaftNode> nodes = new TreeMap<>();
     private final Map<String, MemoryTransport> transports = new TreeMap<>();
-    private final Map<String, ListState> states = new TreeMap<>();
+    private final Map<String, ListStateMachine> states = new TreeMap<>();
     private final Map<String, TestKeys> keys = new TreeMap<>();
 
     @AfterEach
@@ -54,7 +54,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void oneManagerAcceptsEntriesAndHasThemAfterARestart() throws Exception {
+    void singleNodeKeepsEntriesAcrossRestart() throws Exception {
         start("a", "a:1", RaftNode::bootstrap);
         propose("x");
         propose("y");
@@ -65,7 +65,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void threeManagersGoOnWithoutTheirLeader() throws Exception {
+    void threeNodesSurviveLeaderLoss() throws Exception {
         three();
         for (int i = 0; i < 200; i++) {
             propose("before " + i);
@@ -76,7 +76,7 @@ final class RaftNodeTest {
         assertThat(leader()).isNotEqualTo(leader);
         start(leader, leader + ":1", RaftNode::open);
         await(() -> state(leader).contains("after"));
-        for (ListState state : states.values()) {
+        for (ListStateMachine state : states.values()) {
             await(() -> state.entries().size() == 201);
         }
         assertThat(state("a").entries())
@@ -85,7 +85,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void aManagerThatIsStartedAgainReadsAlthoughNothingIsWritten() throws Exception {
+    void restartedNodeServesReadsWithoutNewWrites() throws Exception {
         three();
         propose("last");
         String leader = leader();
@@ -101,7 +101,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void aLeaderThatIsCutOffIsReplacedAndStepsDown() throws Exception {
+    void partitionedLeaderIsReplacedAndStepsDown() throws Exception {
         three();
         String old = leader();
         transport(old).cut(true);
@@ -119,7 +119,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void readsOnAnyManagerSeeWhatWasAcknowledged() throws Exception {
+    void readsAreLinearizableOnEveryNode() throws Exception {
         three();
         for (int i = 0; i < 50; i++) {
             String text = "read " + i;
@@ -132,7 +132,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void membersThatAreFarBehindGetASnapshot() throws Exception {
+    void laggingFollowersReceiveSnapshot() throws Exception {
         three();
         String behind = nodes.keySet().stream()
                 .filter(id -> !id.equals(leader()))
@@ -151,7 +151,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void everyManagerKnowsWhoCannotBeReached() throws Exception {
+    void everyNodeReportsUnreachableMembers() throws Exception {
         three();
         String gone = nodes.keySet().stream()
                 .filter(id -> !id.equals(leader()))
@@ -172,7 +172,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void leadershipIsHandedOverAtTheEnd() throws Exception {
+    void transfersLeadershipOnClose() throws Exception {
         three();
         String old = leader();
         long term = node(old).leadership().term();
@@ -210,7 +210,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void whoAddsAManagerHearsThatItWasTakenOutBeforeItHadItsVote() throws Exception {
+    void addMemberFailsWhenLearnerIsRemoved() throws Exception {
         start("a", "a:1", RaftNode::bootstrap);
         await(() -> node("a").leadership().ready());
         CompletableFuture<Void> adding = node("a").putMember("absent", "absent:1");
@@ -221,7 +221,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void removingAManagerThatWouldCostTheMajorityIsRefused() throws Exception {
+    void rejectsRemovalThatLosesQuorum() throws Exception {
         three();
         String leader = leader();
         List<String> others =
@@ -234,7 +234,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void allManagersMayMoveAtOnce() throws Exception {
+    void allAddressesMayChangeAtOnce() throws Exception {
         three();
         propose("before");
         for (String id : List.copyOf(nodes.keySet())) {
@@ -252,7 +252,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void aManagerThatLostItsDirectoryGetsItsVoteBackOnlyWithTheLog() throws Exception {
+    void wipedNodeVotesOnlyAfterCatchingUp() throws Exception {
         three();
         for (int i = 0; i < 20; i++) {
             propose("entry " + i);
@@ -279,11 +279,11 @@ final class RaftNodeTest {
     }
 
     @Test
-    void oneOfThreeGoesOnAloneWhenForcedTo() throws Exception {
+    void forceNewClusterKeepsOneOfThree() throws Exception {
         three();
         propose("kept");
         List.copyOf(nodes.keySet()).forEach(this::kill);
-        start("b", "b:1", RaftNode::forceNew);
+        start("b", "b:1", RaftNode::forceNewCluster);
         propose("alone");
         assertThat(state("b").entries()).containsExactly(bytes("kept"), bytes("alone"));
         assertThat(node("b").members()).hasSize(1);
@@ -296,7 +296,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void filesAreWrittenAnewWithAnotherKey() throws Exception {
+    void rewritesFilesWithNewKey() throws Exception {
         start("a", "a:1", RaftNode::bootstrap);
         for (int i = 0; i < 120; i++) {
             propose("entry " + i);
@@ -312,17 +312,17 @@ final class RaftNodeTest {
     }
 
     @Test
-    void aDirectoryIsUsedOnce() throws Exception {
+    void locksItsDirectory() throws Exception {
         start("a", "a:1", RaftNode::bootstrap);
         RaftSettings settings = settings("a", "a:1");
-        assertThatThrownBy(() -> RaftNode.open(settings, new MemoryTransport(net, "a", "x"), new ListState()))
+        assertThatThrownBy(() -> RaftNode.open(settings, new MemoryTransport(net, "a", "x"), new ListStateMachine()))
                 .isInstanceOfSatisfying(
                         RaftStorageException.class,
                         e -> assertThat(e.reason()).isEqualTo(RaftStorageException.Reason.IN_USE));
     }
 
     @Test
-    void tooManyBytesOfProposalsEndTheTerm() throws Exception {
+    void stepsDownAtProposalByteLimit() throws Exception {
         start("a", "a:1", RaftNode::bootstrap);
         await(() -> node("a").leadership().ready());
         long term = node("a").leadership().term();
@@ -371,7 +371,7 @@ final class RaftNodeTest {
         return Objects.requireNonNull(nodes.get(id));
     }
 
-    private ListState state(String id) {
+    private ListStateMachine state(String id) {
         return Objects.requireNonNull(states.get(id));
     }
 
@@ -399,12 +399,12 @@ final class RaftNodeTest {
 
     @FunctionalInterface
     private interface Start {
-        RaftNode start(RaftSettings settings, RaftTransport transport, ReplicatedState state) throws IOException;
+        RaftNode start(RaftSettings settings, RaftTransport transport, ReplicatedStateMachine state) throws IOException;
     }
 
     private void start(String id, String address, Start how) throws IOException {
         MemoryTransport transport = new MemoryTransport(net, id, address);
-        ListState state = new ListState();
+        ListStateMachine state = new ListStateMachine();
         states.put(id, state);
         transports.put(id, transport);
         nodes.put(id, how.start(settings(id, address), transport, state));

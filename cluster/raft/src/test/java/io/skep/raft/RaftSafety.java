@@ -71,7 +71,7 @@ final class RaftSafety {
             return new Before(
                     core.hardState(),
                     core.role() == RaftCore.Role.LEADER,
-                    core.commit(),
+                    core.commitIndex(),
                     core.log().lastIndex(),
                     core.log().lastTerm(),
                     core.log().membership().toWire());
@@ -87,13 +87,13 @@ final class RaftSafety {
     private final Map<Voter, StableLog> disks = new HashMap<>();
     private final List<Committed> committed = new ArrayList<>();
 
-    static AssertionError broken(Rule rule, String what) {
+    static AssertionError violation(Rule rule, String what) {
         return new AssertionError(rule.prefix() + what);
     }
 
     private static void require(boolean holds, Rule rule, Supplier<String> what) {
         if (!holds) {
-            throw broken(rule, what.get());
+            throw violation(rule, what.get());
         }
     }
 
@@ -152,7 +152,7 @@ final class RaftSafety {
                 Rule.PERSISTENCE,
                 () -> id + " started with a term, vote or log other than the synced one");
         require(
-                core.commit() <= commitIndex(),
+                core.commitIndex() <= commitIndex(),
                 Rule.COMMITMENT,
                 () -> id + " started with an uncommitted commit index");
     }
@@ -201,7 +201,7 @@ final class RaftSafety {
     }
 
     /** Checks the decisions of a step, before its effects are carried out. */
-    void stepped(String id, Before before, List<Input> inputs, RaftCore core, StableLog stable) {
+    void stepped(String id, Before before, List<RaftInput> inputs, RaftCore core, StableLog stable) {
         terms(id, before, inputs, core);
         entries(id, before, core);
         membership(id, core);
@@ -214,7 +214,7 @@ final class RaftSafety {
         commits(id, before, core, stable);
     }
 
-    private void terms(String id, Before before, List<Input> inputs, RaftCore core) {
+    private void terms(String id, Before before, List<RaftInput> inputs, RaftCore core) {
         RaftHardState old = before.hardState();
         RaftHardState state = core.hardState();
         require(state.getTerm() >= old.getTerm(), Rule.ELECTIONS, () -> "the term of " + id + " went back");
@@ -233,7 +233,7 @@ final class RaftSafety {
                     Rule.ELECTIONS,
                     () -> id + " voted for a candidate whose log is behind its own");
         }
-        if (inputs.size() == 1 && inputs.getFirst() instanceof Input.Received received && old.getGroup() != 0) {
+        if (inputs.size() == 1 && inputs.getFirst() instanceof RaftInput.Received received && old.getGroup() != 0) {
             RaftMessage message = received.message();
             boolean fromLeader = message.hasAppend() || message.hasHeartbeat() || message.hasSnapshotChunk();
             if (fromLeader || message.hasAppendAnswer() || message.hasVoteAnswer()) {
@@ -353,14 +353,14 @@ final class RaftSafety {
 
     private void reconfigures(String id, RaftCore core, long index) {
         RaftLog log = core.log();
-        for (long earlier = core.commit() + 1; earlier < index; earlier++) {
+        for (long earlier = core.commitIndex() + 1; earlier < index; earlier++) {
             require(
                     log.entry(earlier).getType() != RaftEntryType.RAFT_ENTRY_TYPE_MEMBERSHIP,
                     Rule.MEMBERSHIP,
                     () -> id + " changed the membership before the previous change was committed");
         }
         require(
-                log.term(core.commit()) == core.term(),
+                log.term(core.commitIndex()) == core.term(),
                 Rule.MEMBERSHIP,
                 () -> id + " changed the membership before it committed an entry of its term");
         Set<Voter> old = voters(membershipAt(log, index - 1));
@@ -375,7 +375,7 @@ final class RaftSafety {
 
     private void commits(String id, Before before, RaftCore core, StableLog stable) {
         RaftLog log = core.log();
-        long commit = core.commit();
+        long commit = core.commitIndex();
         if (commit <= before.commit()) {
             return;
         }

@@ -1,15 +1,15 @@
 package io.skep.raft;
 
 import com.google.protobuf.ByteString;
-import io.skep.raft.Effect.Apply;
-import io.skep.raft.Effect.Completed;
-import io.skep.raft.Effect.DiskEffect;
-import io.skep.raft.Effect.Failed;
-import io.skep.raft.Effect.LeadershipChanged;
-import io.skep.raft.Effect.Note;
-import io.skep.raft.Effect.Restore;
-import io.skep.raft.Effect.Send;
-import io.skep.raft.Effect.TakeSnapshot;
+import io.skep.raft.RaftEffect.Apply;
+import io.skep.raft.RaftEffect.Completed;
+import io.skep.raft.RaftEffect.DiskEffect;
+import io.skep.raft.RaftEffect.Failed;
+import io.skep.raft.RaftEffect.LeadershipChanged;
+import io.skep.raft.RaftEffect.LogMessage;
+import io.skep.raft.RaftEffect.Restore;
+import io.skep.raft.RaftEffect.Send;
+import io.skep.raft.RaftEffect.TakeSnapshot;
 import io.skep.wire.RaftEntry;
 import io.skep.wire.RaftEntryType;
 import java.io.IOException;
@@ -93,20 +93,20 @@ final class RaftSimulation {
         for (String id : List.of("a", "b", "c")) {
             machines.put(id, new Machine(id));
         }
-        machine("a").boot(RaftFiles::bootstrap);
-        machine("b").boot(RaftFiles::join);
-        machine("c").boot(RaftFiles::join);
+        machine("a").boot(RaftStorage::bootstrap);
+        machine("b").boot(RaftStorage::join);
+        machine("c").boot(RaftStorage::join);
         at(500, () -> add("b"));
         at(510, () -> add("c"));
     }
 
     private void simulate() throws IOException {
         form();
-        at(1000, this::work);
-        at(FIRST_FAULT_MILLIS, this::trouble);
+        at(1000, this::generateLoad);
+        at(FIRST_FAULT_MILLIS, this::scheduleFault);
         at(FAULTS_MILLIS, this::heal);
-        letHappen();
-        checkEnd();
+        runEvents();
+        checkConvergence();
     }
 
     /**
@@ -118,8 +118,8 @@ final class RaftSimulation {
         for (String id : List.of("a", "b")) {
             machines.put(id, new Machine(id));
         }
-        machine("a").boot(RaftFiles::bootstrap);
-        machine("b").boot(RaftFiles::join);
+        machine("a").boot(RaftStorage::bootstrap);
+        machine("b").boot(RaftStorage::join);
         at(500, () -> add("b"));
         at(3000, () -> {
             for (Machine machine : machines.values()) {
@@ -133,8 +133,8 @@ final class RaftSimulation {
                 }
             }
         });
-        letHappen();
-        checkEnd();
+        runEvents();
+        checkConvergence();
     }
 
     /** All managers stall at once, as on a paused virtual machine or a swapping host. Returns the later elections. */
@@ -147,12 +147,12 @@ final class RaftSimulation {
             long until = now + 1300 + random.nextInt(3000);
             machines.values().forEach(machine -> machine.stalledUntil = until);
         });
-        letHappen();
-        checkEnd();
+        runEvents();
+        checkConvergence();
         return safety.elections() - before[0];
     }
 
-    private void letHappen() {
+    private void runEvents() {
         while (now < END_MILLIS) {
             Event event = events.poll();
             if (event == null) {
@@ -196,7 +196,7 @@ final class RaftSimulation {
 
     // Users
 
-    private void work() {
+    private void generateLoad() {
         for (Machine machine : machines.values()) {
             if (machine.ready()) {
                 int count = 1 + random.nextInt(4);
@@ -209,7 +209,7 @@ final class RaftSimulation {
             target().read();
         }
         if (now < END_MILLIS - 12_000) {
-            after(10 + random.nextInt(60), this::work);
+            after(10 + random.nextInt(60), this::generateLoad);
         }
     }
 
@@ -217,7 +217,7 @@ final class RaftSimulation {
         Machine target = machine(id);
         for (Machine machine : machines.values()) {
             if (machine.ready()) {
-                machine.input(new Input.PutMember(machine.ticket(), id, target.address));
+                machine.input(new RaftInput.PutMember(machine.ticket(), id, target.address));
                 return;
             }
         }
@@ -227,7 +227,7 @@ final class RaftSimulation {
     private void remove(String id) {
         for (Machine machine : machines.values()) {
             if (machine.ready()) {
-                machine.input(new Input.RemoveMember(machine.ticket(), id));
+                machine.input(new RaftInput.RemoveMember(machine.ticket(), id));
                 return;
             }
         }
@@ -247,15 +247,15 @@ final class RaftSimulation {
         return faults && now >= FIRST_FAULT_MILLIS;
     }
 
-    private void trouble() {
+    private void scheduleFault() {
         if (faults) {
             inject(target());
-            after(20 + random.nextInt(mix.pauseMillisMax()), this::trouble);
+            after(20 + random.nextInt(mix.pauseMillisMax()), this::scheduleFault);
         }
     }
 
     /** Sometimes injects a fault right after a critical step, which faults at random times seldom hit. */
-    private void ambush(Machine machine) {
+    private void maybeInjectAfterCriticalStep(Machine machine) {
         if (now > FIRST_FAULT_MILLIS && random.nextInt(mix.ambushOneIn()) == 0) {
             after(random.nextInt(8), () -> {
                 if (faults) {
@@ -285,7 +285,7 @@ final class RaftSimulation {
                 for (Machine each : machines.values()) {
                     each.slowMillis = random.nextInt(900);
                     after(3000, () -> each.slowMillis = 0);
-                    each.input(new Input.Disconnected(machine.id));
+                    each.input(new RaftInput.Disconnected(machine.id));
                 }
                 machine.crash(false);
             }
@@ -298,8 +298,8 @@ final class RaftSimulation {
                     changeMembership(anyMachine());
                 }
             }
-            case TRANSFER -> machine.input(new Input.Transfer(machine.ticket()));
-            case DISCONNECT -> machines.values().forEach(other -> other.input(new Input.Disconnected(machine.id)));
+            case TRANSFER -> machine.input(new RaftInput.TransferLeadership(machine.ticket()));
+            case DISCONNECT -> machines.values().forEach(other -> other.input(new RaftInput.Disconnected(machine.id)));
             case WIPE -> wipe(machine);
         }
     }
@@ -319,7 +319,7 @@ final class RaftSimulation {
         if (machines.size() < 5 && random.nextBoolean()) {
             String id = String.valueOf((char) ('a' + machines.size()));
             machines.put(id, new Machine(id));
-            machine(id).boot(RaftFiles::join);
+            machine(id).boot(RaftStorage::join);
             add(id);
         } else if (random.nextBoolean() && !wiped) {
             removed = true;
@@ -348,14 +348,14 @@ final class RaftSimulation {
             machine.slowMillis = 0;
             machine.stalledUntil = 0;
             if (machine.core == null) {
-                machine.boot(RaftFiles::join);
+                machine.boot(RaftStorage::join);
             }
         }
     }
 
     // Checks
 
-    private void checkEnd() {
+    private void checkConvergence() {
         List<ByteString> longest = List.of();
         for (Machine machine : machines.values()) {
             List<ByteString> entries = machine.state.entries();
@@ -394,7 +394,7 @@ final class RaftSimulation {
         if (leader == null || leader.core == null) {
             throw new AssertionError("no leader long after all was healed");
         }
-        for (RaftCore.View view : leader.core.views()) {
+        for (RaftCore.MemberView view : leader.core.memberViews()) {
             Machine machine = machine(view.nodeId());
             if (!machine.state.entries().equals(leader.state.entries())) {
                 throw new AssertionError(view.nodeId() + " differs from the leader " + leader.id + " long after all was"
@@ -415,7 +415,7 @@ final class RaftSimulation {
         private final String id;
         private final String address;
         private final MemoryDisk disk;
-        private ListState state = new ListState();
+        private ListStateMachine state = new ListStateMachine();
         private @Nullable RaftCore core;
         private @Nullable SnapshotFiles snapshots;
         private @Nullable DiskWorker worker;
@@ -444,19 +444,20 @@ final class RaftSimulation {
         }
 
         /** Reading the files is slow, so a plain append that left nothing unsynced is mostly taken at its word. */
-        private void updateStable(List<DiskEffect> work, List<Input> results) {
-            List<Effect.Persist> writes = work.stream()
-                    .filter(Effect.Persist.class::isInstance)
-                    .map(Effect.Persist.class::cast)
+        private void updateStable(List<DiskEffect> work, List<RaftInput> results) {
+            List<RaftEffect.Persist> writes = work.stream()
+                    .filter(RaftEffect.Persist.class::isInstance)
+                    .map(RaftEffect.Persist.class::cast)
                     .toList();
             boolean plain = results.stream()
-                            .allMatch(result -> result instanceof Input.Persisted || result instanceof Input.ChunkRead)
+                            .allMatch(result ->
+                                    result instanceof RaftInput.Persisted || result instanceof RaftInput.ChunkRead)
                     && disk.isLogSynced()
                     && writes.stream()
                             .allMatch(write -> write.hardState() == null
                                     && write.entries().stream()
                                             .allMatch(entry -> entry.getIndex() > stable.lastIndex()))
-                    && results.stream().anyMatch(Input.Persisted.class::isInstance) == !writes.isEmpty();
+                    && results.stream().anyMatch(RaftInput.Persisted.class::isInstance) == !writes.isEmpty();
             if (plain && random.nextInt(100) > 0) {
                 stable = stable.after(writes);
             } else {
@@ -481,9 +482,9 @@ final class RaftSimulation {
 
         private void boot(Opener opener) {
             try {
-                RaftFiles.Opened opened = opener.open(
+                RaftStorage.Opened opened = opener.open(
                         disk, new RaftSettings(id, address, Path.of(id), new TestKeys(), RaftTiming.DEFAULT, LIMITS));
-                state = new ListState();
+                state = new ListStateMachine();
                 applied = 0;
                 readStable();
                 snapshots = opened.snapshots();
@@ -512,7 +513,7 @@ final class RaftSimulation {
                 if (String.valueOf(e.getMessage()).contains("No space")) {
                     after(300, () -> bootAgain());
                 } else {
-                    throw RaftSafety.broken(
+                    throw RaftSafety.violation(
                             RaftSafety.Rule.PERSISTENCE, id + " does not start again: " + e.getMessage());
                 }
             }
@@ -520,7 +521,7 @@ final class RaftSimulation {
 
         private void bootAgain() {
             if (core == null) {
-                boot(RaftFiles::join);
+                boot(RaftStorage::join);
             }
         }
 
@@ -542,7 +543,7 @@ final class RaftSimulation {
             }
             for (Machine other : machines.values()) {
                 if (other != this && random.nextInt(4) > 0) {
-                    after(1, () -> other.input(new Input.Disconnected(id)));
+                    after(1, () -> other.input(new RaftInput.Disconnected(id)));
                 }
             }
             after(random.nextInt(mix.restartMillisMax()), this::bootAgain);
@@ -563,23 +564,23 @@ final class RaftSimulation {
             String value = term + "-" + number + "-" + "x".repeat(random.nextInt(200));
             values++;
             tickets.put(++lastTicket, new Ticket(value, 0));
-            input(new Input.Propose(lastTicket, term, ByteString.copyFromUtf8(value)));
+            input(new RaftInput.Propose(lastTicket, term, ByteString.copyFromUtf8(value)));
         }
 
         private void read() {
             if (core != null) {
                 tickets.put(++lastTicket, new Ticket("", safety.commitIndex()));
-                input(new Input.Read(lastTicket));
+                input(new RaftInput.Read(lastTicket));
             }
         }
 
-        private void input(Input input) {
+        private void input(RaftInput input) {
             if (core != null) {
                 step(List.of(input));
             }
         }
 
-        private void step(List<Input> inputs) {
+        private void step(List<RaftInput> inputs) {
             RaftCore running = core;
             if (running == null) {
                 return;
@@ -595,13 +596,13 @@ final class RaftSimulation {
                 resume();
             }
             RaftSafety.Before before = RaftSafety.Before.of(running);
-            List<Effect> effects = running.step(now, inputs);
+            List<RaftEffect> effects = running.step(now, inputs);
             safety.stepped(id, before, inputs, running, stable);
             effects.forEach(this::perform);
             if (before.leader() != leads()
                     || !before.hardState().equals(running.hardState())
                     || !before.membership().equals(running.log().membership().toWire())) {
-                ambush(this);
+                maybeInjectAfterCriticalStep(this);
             }
             long deadline = Math.max(running.deadline(), now);
             if (deadline < wakeAt || wakeAt <= now) {
@@ -622,13 +623,13 @@ final class RaftSimulation {
             waiting.forEach(Runnable::run);
         }
 
-        private void perform(Effect effect) {
+        private void perform(RaftEffect effect) {
             switch (effect) {
                 case Send send -> {
                     safety.sent(id, send.message(), stable);
                     deliver(send);
                 }
-                case Note note -> trace(id + ": " + note.text());
+                case LogMessage note -> trace(id + ": " + note.text());
                 case DiskEffect work -> {
                     diskWork.add(work);
                     startDisk();
@@ -642,11 +643,11 @@ final class RaftSimulation {
                         }
                     }
                     long index = apply.entries().getLast().getIndex();
-                    later(random.nextInt(5), machine -> machine.input(new Input.Applied(index)));
+                    later(random.nextInt(5), machine -> machine.input(new RaftInput.Applied(index)));
                 }
                 case Restore restore -> {
                     restore(restore.index());
-                    later(random.nextInt(5), machine -> machine.input(new Input.Applied(restore.index())));
+                    later(random.nextInt(5), machine -> machine.input(new RaftInput.Applied(restore.index())));
                 }
                 case TakeSnapshot take -> takeSnapshot(take);
                 case Completed completed -> completed(completed.ticket(), completed.index());
@@ -696,7 +697,7 @@ final class RaftSimulation {
                                 isFaulty() && random.nextInt(mix.delayOneIn()) == 0 ? mix.delayMillisMax() : 8);
                 after(delay, () -> {
                     if (!blocked.contains(id + ">" + target.id)) {
-                        target.input(new Input.Received(id, send.message()));
+                        target.input(new RaftInput.Received(id, send.message()));
                     }
                 });
             }
@@ -717,7 +718,7 @@ final class RaftSimulation {
             }
             List<DiskEffect> work = List.copyOf(diskWork);
             diskWork.clear();
-            List<Input> results;
+            List<RaftInput> results;
             try {
                 results = running.perform(work);
             } catch (MemoryDisk.PowerLoss e) {
@@ -743,7 +744,7 @@ final class RaftSimulation {
                     throw new IOException("its chunks are of different snapshots");
                 }
             } catch (IOException e) {
-                throw RaftSafety.broken(RaftSafety.Rule.SNAPSHOTS, id + " cannot restore: " + e.getMessage());
+                throw RaftSafety.violation(RaftSafety.Rule.SNAPSHOTS, id + " cannot restore: " + e.getMessage());
             }
             safety.restored(id, applied, index, state.entries());
             applied = index;
@@ -757,24 +758,24 @@ final class RaftSimulation {
 
         private void takeSnapshot(TakeSnapshot take) {
             safety.snapshotTaken(id, applied, take.meta());
-            ReplicatedState.Frozen frozen = state.freeze();
+            ReplicatedStateMachine.Snapshot frozen = state.snapshot();
             later(random.nextInt(300), machine -> {
                 SnapshotFiles files = machine.snapshots;
                 if (files == null) {
                     return;
                 }
-                Input result;
+                RaftInput result;
                 try {
                     files.write(take.meta(), out -> {
                         frozen.writeTo(out);
                         out.write(padding(take.meta().getIndex()));
                     });
-                    result = new Input.SnapshotTaken(take.meta());
+                    result = new RaftInput.SnapshotTaken(take.meta());
                 } catch (MemoryDisk.PowerLoss e) {
                     machine.crash(random.nextBoolean());
                     return;
                 } catch (IOException e) {
-                    result = new Input.SnapshotFailed(take.meta().getIndex(), String.valueOf(e.getMessage()));
+                    result = new RaftInput.SnapshotFailed(take.meta().getIndex(), String.valueOf(e.getMessage()));
                 }
                 machine.input(result);
             });
@@ -783,7 +784,7 @@ final class RaftSimulation {
 
     @FunctionalInterface
     private interface Opener {
-        RaftFiles.Opened open(Disk disk, RaftSettings settings) throws IOException;
+        RaftStorage.Opened open(RaftDisk disk, RaftSettings settings) throws IOException;
     }
 
     /** Runs seeds from the first on; {@code trace} prints what happens. */

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 /** Runs the simulation for seeds 0 to {@code -Draft.seeds} (60). */
 final class RaftSimulationTest {
     @Test
-    void promisesHoldUnderFaults() {
+    void safetyRulesHoldUnderFaults() {
         int seeds = Integer.getInteger("raft.seeds", 60);
         for (int seed = 0; seed < seeds; seed++) {
             assertThat(new RaftSimulation(seed, false).run()).startsWith("seed " + seed + ":");
@@ -24,7 +24,7 @@ final class RaftSimulationTest {
     }
 
     @Test
-    void aRemovalThatTheLeaderLostLeavesTheClusterALeader() throws Exception {
+    void electsLeaderAfterUnsyncedRemovalIsLost() throws Exception {
         for (int seed = 0; seed < 10; seed++) {
             new RaftSimulation(seed, false).loseRemoval();
         }

@@ -8,29 +8,29 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The hard state and log that a manager would find after a power cut that loses every unsynced byte. */
-record StableLog(LogFiles.Loaded loaded) {
+record StableLog(WriteAheadLog.Loaded loaded) {
     static StableLog of(MemoryDisk disk) {
         try {
             MemoryDisk synced = disk.syncedCopy();
             return new StableLog(
-                    LogFiles.present(synced)
-                            ? LogFiles.open(synced, new TestKeys(), Long.MAX_VALUE, false)
+                    WriteAheadLog.exists(synced)
+                            ? WriteAheadLog.open(synced, new TestKeys(), Long.MAX_VALUE, false)
                                     .loaded()
-                            : new LogFiles.Loaded(
+                            : new WriteAheadLog.Loaded(
                                     RaftHardState.getDefaultInstance(),
                                     RaftLogStart.getDefaultInstance(),
                                     List.of(),
                                     List.of()));
         } catch (IOException e) {
-            throw RaftSafety.broken(RaftSafety.Rule.PERSISTENCE, "the synced log is unreadable: " + e.getMessage());
+            throw RaftSafety.violation(RaftSafety.Rule.PERSISTENCE, "the synced log is unreadable: " + e.getMessage());
         }
     }
 
     /** Returns the log after these appends were synced, without decrypting the files again. */
-    StableLog after(List<Effect.Persist> writes) {
+    StableLog after(List<RaftEffect.Persist> writes) {
         List<RaftEntry> entries = new ArrayList<>(loaded.entries());
         writes.forEach(write -> entries.addAll(write.entries()));
-        return new StableLog(new LogFiles.Loaded(loaded.hardState(), loaded.start(), entries, List.of()));
+        return new StableLog(new WriteAheadLog.Loaded(loaded.hardState(), loaded.start(), entries, List.of()));
     }
 
     RaftHardState hardState() {

@@ -39,11 +39,11 @@ final class StorageTest {
     private final TestKeys keys = new TestKeys();
 
     @Test
-    void aTornTailIsCutOffAtEveryByte(@TempDir Path directory) throws Exception {
+    void truncatesTornTailAtEveryByte(@TempDir Path directory) throws Exception {
         Path segment = directory.resolve("log-000000000001");
         long whole;
-        try (Disk disk = new FileDisk(directory)) {
-            LogFiles log = LogFiles.create(disk, keys, 1 << 20, HARD_STATE);
+        try (RaftDisk disk = new FileDisk(directory)) {
+            WriteAheadLog log = WriteAheadLog.create(disk, keys, 1 << 20, HARD_STATE);
             log.write(null, List.of(entry(1, 3), entry(2, 3)));
             log.sync();
             whole = Files.size(segment);
@@ -53,8 +53,8 @@ final class StorageTest {
         byte[] bytes = Files.readAllBytes(segment);
         for (int length = (int) whole; length <= bytes.length; length++) {
             Files.write(segment, Arrays.copyOf(bytes, length));
-            try (Disk disk = new FileDisk(directory)) {
-                LogFiles.Opened opened = LogFiles.open(disk, keys, 1 << 20, false);
+            try (RaftDisk disk = new FileDisk(directory)) {
+                WriteAheadLog.Opened opened = WriteAheadLog.open(disk, keys, 1 << 20, false);
                 boolean complete = length == bytes.length;
                 assertThat(opened.loaded().entries()).hasSize(complete ? 3 : 2);
                 assertThat(opened.loaded().notes()).hasSize(complete || length == whole ? 0 : 1);
@@ -62,14 +62,16 @@ final class StorageTest {
                 long next = opened.loaded().end().getIndex() + 1;
                 opened.files().write(null, List.of(entry(next, 3)));
                 opened.files().close();
-                assertThat(LogFiles.open(disk, keys, 1 << 20, false).loaded().entries())
+                assertThat(WriteAheadLog.open(disk, keys, 1 << 20, false)
+                                .loaded()
+                                .entries())
                         .hasSize((int) next);
             }
         }
     }
 
     @Test
-    void aFlippedBitBeforeTheTailIsRefused() throws Exception {
+    void rejectsFlippedBitBeforeTail() throws Exception {
         MemoryDisk disk = new MemoryDisk(new Random(1));
         writeLog(disk, 60).close();
         List<String> names = disk.list();
@@ -81,7 +83,7 @@ final class StorageTest {
                 byte[] damaged = bytes.clone();
                 damaged[place] ^= 0x10;
                 disk.put(name, damaged);
-                assertThatThrownBy(() -> LogFiles.open(disk, keys, SEGMENT_BYTES, false))
+                assertThatThrownBy(() -> WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false))
                         .as("%s at %d", name, place)
                         .isInstanceOfSatisfying(RaftStorageException.class, e -> {
                             // A bit of the key's id names a key that is not there.
@@ -91,47 +93,47 @@ final class StorageTest {
             }
             disk.put(name, bytes);
         }
-        assertThat(LogFiles.open(disk, keys, SEGMENT_BYTES, false).loaded().entries())
+        assertThat(WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false).loaded().entries())
                 .hasSize(60);
     }
 
     @Test
-    void damageNamesTheFileTheOffsetAndTheWayOut() throws Exception {
+    void corruptionErrorNamesFileOffsetAndFix() throws Exception {
         MemoryDisk disk = new MemoryDisk(new Random(1));
         writeLog(disk, 60).close();
         byte[] bytes = disk.bytes("log-000000000002");
         bytes[300] ^= 1;
         disk.put("log-000000000002", bytes);
-        assertThatThrownBy(() -> LogFiles.open(disk, keys, SEGMENT_BYTES, false))
+        assertThatThrownBy(() -> WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false))
                 .hasMessageContaining("log-000000000002 is corrupt at offset ")
                 .hasMessageContaining("docker swarm leave --force")
                 .hasMessageContaining("--force-new-cluster");
-        LogFiles.Opened kept = LogFiles.open(disk, keys, SEGMENT_BYTES, true);
+        WriteAheadLog.Opened kept = WriteAheadLog.open(disk, keys, SEGMENT_BYTES, true);
         int count = kept.loaded().entries().size();
         assertThat(count).isBetween(1, 59);
         assertThat(kept.loaded().entries()).isEqualTo(entries(1, count));
         assertThat(disk.list()).contains("damaged-log-000000000002");
         kept.files().close();
-        assertThat(LogFiles.open(disk, keys, SEGMENT_BYTES, false).loaded().entries())
+        assertThat(WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false).loaded().entries())
                 .hasSize(count);
     }
 
     @Test
-    void aMissingFileIsRefused() throws Exception {
+    void rejectsMissingSegment() throws Exception {
         MemoryDisk disk = new MemoryDisk(new Random(1));
         writeLog(disk, 60).close();
         disk.delete("log-000000000002");
-        assertThatThrownBy(() -> LogFiles.open(disk, keys, SEGMENT_BYTES, false))
+        assertThatThrownBy(() -> WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false))
                 .hasMessageContaining("log-000000000002")
                 .hasMessageContaining("the file is missing");
     }
 
     @Test
-    void aWrongKeyIsToldFromDamage() throws Exception {
+    void distinguishesWrongKeyFromCorruption() throws Exception {
         MemoryDisk disk = new MemoryDisk(new Random(1));
         writeLog(disk, 5).close();
         for (TestKeys wrong : List.of(new TestKeys("other", 1), new TestKeys("first", 2))) {
-            assertThatThrownBy(() -> LogFiles.open(disk, wrong, SEGMENT_BYTES, false))
+            assertThatThrownBy(() -> WriteAheadLog.open(disk, wrong, SEGMENT_BYTES, false))
                     .isInstanceOfSatisfying(
                             RaftStorageException.class,
                             e -> assertThat(e.reason()).isEqualTo(Reason.WRONG_KEY));
@@ -153,7 +155,7 @@ final class StorageTest {
     @Test
     void aFullDiskLosesNothingThatWasSynced() throws Exception {
         MemoryDisk disk = new MemoryDisk(new Random(5));
-        LogFiles log = LogFiles.create(disk, keys, SEGMENT_BYTES, HARD_STATE);
+        WriteAheadLog log = WriteAheadLog.create(disk, keys, SEGMENT_BYTES, HARD_STATE);
         int next = 1;
         for (int round = 0; round < 40; round++) {
             log.write(null, List.of(entry(next, 3)));
@@ -166,7 +168,8 @@ final class StorageTest {
             disk.full(false);
         }
         log.close();
-        LogFiles.Loaded loaded = LogFiles.open(disk, keys, SEGMENT_BYTES, false).loaded();
+        WriteAheadLog.Loaded loaded =
+                WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false).loaded();
         assertThat(loaded.entries()).isEqualTo(entries(1, next - 1));
         assertThat(loaded.hardState()).isEqualTo(HARD_STATE);
     }
@@ -174,24 +177,25 @@ final class StorageTest {
     @Test
     void entriesReplaceThoseOfTheSameIndexAndCompactionKeepsTheRest() throws Exception {
         MemoryDisk disk = new MemoryDisk(new Random(1));
-        LogFiles log = writeLog(disk, 60);
+        WriteAheadLog log = writeLog(disk, 60);
         log.write(null, List.of(entry(41, 4)));
         log.sync();
         int before = log.segmentCount();
         log.compact(35);
         assertThat(log.segmentCount()).isLessThan(before);
         log.close();
-        LogFiles.Loaded loaded = LogFiles.open(disk, keys, SEGMENT_BYTES, false).loaded();
+        WriteAheadLog.Loaded loaded =
+                WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false).loaded();
         assertThat(loaded.start().getIndex()).isLessThanOrEqualTo(35);
         assertThat(loaded.end())
                 .isEqualTo(RaftLogStart.newBuilder().setIndex(41).setTerm(4).build());
     }
 
     @Test
-    void powerMayFailInAnyOperation() throws Exception {
+    void survivesPowerLossInAnyOperation() throws Exception {
         for (int operation = 0; operation < 40; operation++) {
             MemoryDisk disk = new MemoryDisk(new Random(operation));
-            LogFiles log = writeLog(disk, 20);
+            WriteAheadLog log = writeLog(disk, 20);
             int synced = 20;
             disk.losePowerAfter(operation);
             try {
@@ -205,8 +209,8 @@ final class StorageTest {
                 // As asked.
             }
             disk.powerLost();
-            LogFiles.Loaded loaded =
-                    LogFiles.open(disk, keys, SEGMENT_BYTES, false).loaded();
+            WriteAheadLog.Loaded loaded =
+                    WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false).loaded();
             if (loaded.start().getIndex() == 100) {
                 assertThat(loaded.entries()).isEmpty();
             } else {
@@ -218,7 +222,7 @@ final class StorageTest {
     }
 
     @Test
-    void snapshotsAreWholeOrNotThere() throws Exception {
+    void writesSnapshotsAtomically() throws Exception {
         byte[] content = new byte[3 * SnapshotFiles.CHUNK_BYTES + 5];
         new Random(3).nextBytes(content);
         for (int length : new int[] {0, 1, SnapshotFiles.CHUNK_BYTES, content.length}) {
@@ -233,7 +237,7 @@ final class StorageTest {
                     // As asked.
                 }
                 disk.powerLost();
-                snapshots.tidy();
+                snapshots.deleteTemporaryFiles();
                 long newest = snapshots.newest();
                 assertThat(newest).isIn(4L, 9L);
                 assertThat(snapshots.check(newest)).isEqualTo(meta(newest));
@@ -250,7 +254,7 @@ final class StorageTest {
     }
 
     @Test
-    void aDamagedSnapshotIsRefused() throws Exception {
+    void rejectsCorruptSnapshot() throws Exception {
         MemoryDisk disk = new MemoryDisk(new Random(1));
         SnapshotFiles snapshots = new SnapshotFiles(disk, keys);
         snapshots.write(meta(9), out -> out.write(new byte[5000]));
@@ -271,23 +275,23 @@ final class StorageTest {
 
     /** Whatever becomes of the bytes: the entries that were written are read, or the first of them, or none. */
     @Property(tries = 100, seed = "1")
-    void damagedFilesAreReadAsTheyWereOrRefused(@ForAll("damages") List<Damage> damages) throws Exception {
+    void corruptFilesAreReadCorrectlyOrRejected(@ForAll("damages") List<Corruption> damages) throws Exception {
         TestKeys own = new TestKeys();
         MemoryDisk disk = new MemoryDisk(new Random(1));
-        LogFiles log = LogFiles.create(disk, own, SEGMENT_BYTES, HARD_STATE);
+        WriteAheadLog log = WriteAheadLog.create(disk, own, SEGMENT_BYTES, HARD_STATE);
         for (RaftEntry entry : entries(1, 12)) {
             log.write(null, List.of(entry));
             log.sync();
         }
         log.close();
         new SnapshotFiles(disk, own).write(meta(9), out -> out.write(new byte[700]));
-        for (Damage damage : damages) {
+        for (Corruption damage : damages) {
             String name = disk.list().get(damage.file() % disk.list().size());
             disk.put(name, damage.to(disk.bytes(name)));
         }
         try {
             List<RaftEntry> read =
-                    LogFiles.open(disk, own, SEGMENT_BYTES, false).loaded().entries();
+                    WriteAheadLog.open(disk, own, SEGMENT_BYTES, false).loaded().entries();
             assertThat(read).isEqualTo(entries(1, read.size()));
         } catch (RaftStorageException e) {
             assertThat(e).hasMessageContaining("log-");
@@ -300,7 +304,7 @@ final class StorageTest {
     }
 
     /** Modified bytes in a file, or a truncation. */
-    record Damage(int file, int place, ByteString bytes, boolean end) {
+    record Corruption(int file, int place, ByteString bytes, boolean end) {
         byte[] to(byte[] content) {
             int from = content.length == 0 ? 0 : place % content.length;
             if (end) {
@@ -313,7 +317,7 @@ final class StorageTest {
     }
 
     @Provide
-    Arbitrary<List<Damage>> damages() {
+    Arbitrary<List<Corruption>> damages() {
         return Combinators.combine(
                         Arbitraries.integers().between(0, 9),
                         Arbitraries.integers().between(0, 4000),
@@ -323,7 +327,7 @@ final class StorageTest {
                                 .ofMaxSize(8)
                                 .map(ByteString::copyFrom),
                         Arbitraries.of(false, false, true))
-                .as(Damage::new)
+                .as(Corruption::new)
                 .list()
                 .ofMaxSize(3);
     }
@@ -341,8 +345,8 @@ final class StorageTest {
         return all;
     }
 
-    private LogFiles writeLog(Disk disk, int count) throws IOException {
-        LogFiles log = LogFiles.create(disk, keys, SEGMENT_BYTES, HARD_STATE);
+    private WriteAheadLog writeLog(RaftDisk disk, int count) throws IOException {
+        WriteAheadLog log = WriteAheadLog.create(disk, keys, SEGMENT_BYTES, HARD_STATE);
         for (RaftEntry entry : entries(1, count)) {
             log.write(null, List.of(entry));
             log.sync();

@@ -27,46 +27,46 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterState {
     private static final ClusterState EMPTY = new ClusterState(
             0,
-            Table.empty(Kind.CLUSTER),
-            Table.empty(Kind.NODE),
-            Table.empty(Kind.SERVICE),
-            Table.empty(Kind.TASK),
-            Table.empty(Kind.NETWORK),
-            Table.empty(Kind.SECRET),
-            Table.empty(Kind.CONFIG),
-            Table.empty(Kind.REGISTRY_IMAGE),
+            ObjectTable.empty(Kind.CLUSTER),
+            ObjectTable.empty(Kind.NODE),
+            ObjectTable.empty(Kind.SERVICE),
+            ObjectTable.empty(Kind.TASK),
+            ObjectTable.empty(Kind.NETWORK),
+            ObjectTable.empty(Kind.SECRET),
+            ObjectTable.empty(Kind.CONFIG),
+            ObjectTable.empty(Kind.REGISTRY_IMAGE),
             HashTrie.empty(),
             HashTrie.empty(),
-            Outcomes.none());
+            CommandResultCache.empty());
 
     private final long version;
-    private final Table<Cluster> clusters;
-    private final Table<Node> nodes;
-    private final Table<Service> services;
-    private final Table<Task> tasks;
-    private final Table<Network> networks;
-    private final Table<Secret> secrets;
-    private final Table<Config> configs;
-    private final Table<RegistryImage> registryImages;
+    private final ObjectTable<Cluster> clusters;
+    private final ObjectTable<Node> nodes;
+    private final ObjectTable<Service> services;
+    private final ObjectTable<Task> tasks;
+    private final ObjectTable<Network> networks;
+    private final ObjectTable<Secret> secrets;
+    private final ObjectTable<Config> configs;
+    private final ObjectTable<RegistryImage> registryImages;
     /** The ids of the tasks of each service; the tasks themselves change more often than what they belong to. */
     private final HashTrie<HashTrie<String>> tasksByService;
 
     private final HashTrie<HashTrie<String>> tasksByNode;
-    private final Outcomes outcomes;
+    private final CommandResultCache outcomes;
 
     private ClusterState(
             long version,
-            Table<Cluster> clusters,
-            Table<Node> nodes,
-            Table<Service> services,
-            Table<Task> tasks,
-            Table<Network> networks,
-            Table<Secret> secrets,
-            Table<Config> configs,
-            Table<RegistryImage> registryImages,
+            ObjectTable<Cluster> clusters,
+            ObjectTable<Node> nodes,
+            ObjectTable<Service> services,
+            ObjectTable<Task> tasks,
+            ObjectTable<Network> networks,
+            ObjectTable<Secret> secrets,
+            ObjectTable<Config> configs,
+            ObjectTable<RegistryImage> registryImages,
             HashTrie<HashTrie<String>> tasksByService,
             HashTrie<HashTrie<String>> tasksByNode,
-            Outcomes outcomes) {
+            CommandResultCache outcomes) {
         this.version = version;
         this.clusters = clusters;
         this.nodes = nodes;
@@ -95,32 +95,32 @@ public final class ClusterState {
         return clusters.size() == 0 ? null : clusters.values().iterator().next();
     }
 
-    public Table<Node> nodes() {
+    public ObjectTable<Node> nodes() {
         return nodes;
     }
 
-    public Table<Service> services() {
+    public ObjectTable<Service> services() {
         return services;
     }
 
-    public Table<Task> tasks() {
+    public ObjectTable<Task> tasks() {
         return tasks;
     }
 
-    public Table<Network> networks() {
+    public ObjectTable<Network> networks() {
         return networks;
     }
 
-    public Table<Secret> secrets() {
+    public ObjectTable<Secret> secrets() {
         return secrets;
     }
 
-    public Table<Config> configs() {
+    public ObjectTable<Config> configs() {
         return configs;
     }
 
     /** Returns what the cluster's registry has: each tag, and each manifest by its digest. */
-    public Table<RegistryImage> registryImages() {
+    public ObjectTable<RegistryImage> registryImages() {
         return registryImages;
     }
 
@@ -138,7 +138,7 @@ public final class ClusterState {
         if (ids == null) {
             return List.of();
         }
-        if (!tasks.isWhole()) {
+        if (!tasks.isUnfiltered()) {
             return ids.values().stream()
                     .map(tasks::get)
                     .filter(Objects::nonNull)
@@ -169,18 +169,18 @@ public final class ClusterState {
     }
 
     /** Returns what a request was answered, if it is one of the last that were. */
-    public @Nullable CommandResult outcome(String requestId) {
+    public @Nullable CommandResult commandResult(String requestId) {
         return outcomes.get(requestId);
     }
 
     /** Returns the remembered requests, oldest first. */
-    List<String> requests() {
-        return outcomes.requests();
+    List<String> requestIds() {
+        return outcomes.requestIds();
     }
 
     @SuppressWarnings("unchecked")
-    public <T extends Message> Table<T> table(Kind<T> kind) {
-        return (Table<T>)
+    public <T extends Message> ObjectTable<T> table(Kind<T> kind) {
+        return (ObjectTable<T>)
                 switch (kind.wire()) {
                     case OBJECT_KIND_CLUSTER -> clusters;
                     case OBJECT_KIND_NODE -> nodes;
@@ -198,21 +198,21 @@ public final class ClusterState {
     /** Filters or redacts objects for a caller with restricted access. */
     public interface View {
         /** Returns the object, a poorer one with the same id, or null when it is not there for the viewer. */
-        <T extends Message> @Nullable T shown(Kind<T> kind, T object);
+        <T extends Message> @Nullable T filter(Kind<T> kind, T object);
     }
 
     /** Returns what a viewer sees of this state. */
-    public ClusterState seenBy(View view) {
+    public ClusterState filteredBy(View view) {
         return new ClusterState(
                 version,
-                clusters.seenBy(view),
-                nodes.seenBy(view),
-                services.seenBy(view),
-                tasks.seenBy(view),
-                networks.seenBy(view),
-                secrets.seenBy(view),
-                configs.seenBy(view),
-                registryImages.seenBy(view),
+                clusters.filteredBy(view),
+                nodes.filteredBy(view),
+                services.filteredBy(view),
+                tasks.filteredBy(view),
+                networks.filteredBy(view),
+                secrets.filteredBy(view),
+                configs.filteredBy(view),
+                registryImages.filteredBy(view),
                 tasksByService,
                 tasksByNode,
                 outcomes);
@@ -220,7 +220,8 @@ public final class ClusterState {
 
     /** Returns this state with one object written (object given) or removed (null), and the same version. */
     <T extends Message> ClusterState with(Kind<T> kind, String id, @Nullable T object) {
-        Table<T> table = object == null ? table(kind).without(id) : table(kind).with(object);
+        ObjectTable<T> table =
+                object == null ? table(kind).without(id) : table(kind).with(object);
         HashTrie<HashTrie<String>> byService = tasksByService;
         HashTrie<HashTrie<String>> byNode = tasksByNode;
         if (kind == Kind.TASK) {
@@ -249,7 +250,7 @@ public final class ClusterState {
                 outcomes);
     }
 
-    ClusterState withOutcome(String requestId, CommandResult result) {
+    ClusterState withCommandResult(String requestId, CommandResult result) {
         return new ClusterState(
                 version,
                 clusters,
@@ -282,9 +283,9 @@ public final class ClusterState {
     }
 
     @SuppressWarnings("unchecked")
-    private static <T extends Message> Table<T> replaced(
-            Table<T> current, Kind<T> kind, Kind<?> changed, Table<?> changedTable) {
-        return kind == changed ? (Table<T>) changedTable : current;
+    private static <T extends Message> ObjectTable<T> replaced(
+            ObjectTable<T> current, Kind<T> kind, Kind<?> changed, ObjectTable<?> changedTable) {
+        return kind == changed ? (ObjectTable<T>) changedTable : current;
     }
 
     private static HashTrie<HashTrie<String>> reindex(

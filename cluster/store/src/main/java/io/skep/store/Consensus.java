@@ -54,14 +54,14 @@ public interface Consensus extends AutoCloseable {
 
     /**
      * Takes a manager out. Leader only; a leader that takes itself out hands over and fails with
-     * {@link NotLeaderException}, for the next leader to be asked. Fails with {@link RefusedException} when the others
+     * {@link NotLeaderException}, for the next leader to be asked. Fails with {@link RejectedException} when the others
      * that can be reached would be no majority.
      */
     CompletableFuture<Void> removeMember(String nodeId);
 
     /**
      * Hands leadership to the most advanced other voter; completes when this manager no longer leads. Fails with
-     * {@link RefusedException} when there is none, or when it did not take over in time and this manager leads on.
+     * {@link RejectedException} when there is none, or when it did not take over in time and this manager leads on.
      */
     CompletableFuture<Void> transferLeadership();
 
@@ -109,8 +109,8 @@ public interface Consensus extends AutoCloseable {
     }
 
     /** The request is not possible in the current state; nothing was changed. */
-    final class RefusedException extends RuntimeException {
-        public RefusedException(String message) {
+    final class RejectedException extends RuntimeException {
+        public RejectedException(String message) {
             super(message);
         }
     }

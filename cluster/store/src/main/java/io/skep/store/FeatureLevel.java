@@ -35,7 +35,7 @@ public final class FeatureLevel {
     }
 
     /** Returns the error for data that a newer release wrote. */
-    public static String tooNew(int level) {
+    public static String tooNewMessage(int level) {
         return "the cluster uses feature level " + level + ", but this version of Skep supports only level " + CURRENT
                 + "; install the newer version again";
     }

@@ -5,7 +5,7 @@ import io.skep.raft.RaftException;
 import io.skep.raft.RaftNode;
 import io.skep.raft.RaftSettings;
 import io.skep.raft.RaftTransport;
-import io.skep.raft.ReplicatedState;
+import io.skep.raft.ReplicatedStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -60,7 +60,7 @@ public final class RaftConsensus implements Consensus {
      */
     public static RaftConsensus forceNewCluster(RaftSettings settings, RaftTransport transport, StateMachine machine)
             throws IOException {
-        return new RaftConsensus(RaftNode.forceNew(settings, transport, new Adapter(machine)));
+        return new RaftConsensus(RaftNode.forceNewCluster(settings, transport, new Adapter(machine)));
     }
 
     /** Takes a hint where a manager may be reached, until it says so itself. */
@@ -162,18 +162,18 @@ public final class RaftConsensus implements Consensus {
         return switch (refused.kind()) {
             case NOT_LEADER -> new NotLeaderException(message);
             case UNKNOWN -> new OutcomeUnknownException(message);
-            case REFUSED -> new RefusedException(message);
+            case REFUSED -> new RejectedException(message);
         };
     }
 
-    private record Adapter(StateMachine machine) implements ReplicatedState {
+    private record Adapter(StateMachine machine) implements ReplicatedStateMachine {
         @Override
         public void apply(long index, ByteString entry) {
             machine.apply(index, entry);
         }
 
         @Override
-        public Frozen freeze() {
+        public Snapshot snapshot() {
             return machine.snapshot()::writeTo;
         }
 

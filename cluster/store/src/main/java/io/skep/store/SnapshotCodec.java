@@ -31,7 +31,7 @@ final class SnapshotCodec {
 
     static void write(ClusterState state, OutputStream out) throws IOException {
         long batches = Math.ceilDiv(state.tasks().size(), TASKS_OF_BATCH);
-        long objects = state.requests().size() + batches;
+        long objects = state.requestIds().size() + batches;
         for (Kind<?> kind : Kind.ALL) {
             objects += kind == Kind.TASK ? 0 : state.table(kind).size();
         }
@@ -55,9 +55,9 @@ final class SnapshotCodec {
             }
             SnapshotObject.newBuilder().setTasks(encoder.batch()).build().writeDelimitedTo(out);
         }
-        for (String request : state.requests()) {
+        for (String request : state.requestIds()) {
             RequestOutcome.Builder outcome = RequestOutcome.newBuilder().setRequestId(request);
-            var result = state.outcome(request);
+            var result = state.commandResult(request);
             if (result != null) {
                 outcome.setResult(result);
             }
@@ -82,7 +82,7 @@ final class SnapshotCodec {
             throw new EOFException("the snapshot is empty");
         }
         if (header.getFormat() > FeatureLevel.CURRENT) {
-            throw new IOException(FeatureLevel.tooNew(header.getFormat()));
+            throw new IOException(FeatureLevel.tooNewMessage(header.getFormat()));
         }
         if (header.getFormat() != FORMAT && header.getFormat() < FeatureLevel.REPORTED) {
             throw new IOException("unsupported snapshot format " + header.getFormat() + ": expected " + FORMAT);
@@ -120,7 +120,7 @@ final class SnapshotCodec {
                 if (!object.hasOutcome()) {
                     throw new IOException("the snapshot contains an object that this Skep version does not support");
                 }
-                yield state.withOutcome(
+                yield state.withCommandResult(
                         object.getOutcome().getRequestId(), object.getOutcome().getResult());
             }
         };

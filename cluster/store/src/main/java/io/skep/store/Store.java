@@ -24,9 +24,9 @@ public final class Store implements StateMachine {
     private static final int DECIDED_MAX = 64;
 
     /** A proposed entry and the commit that applying it produces. */
-    private record Decided(ByteString entry, Commit commit) {}
+    private record Proposal(ByteString entry, Commit commit) {}
 
-    private final Queue<Decided> decided = new ConcurrentLinkedQueue<>();
+    private final Queue<Proposal> decided = new ConcurrentLinkedQueue<>();
     private final List<Consumer<Commit>> watchers = new CopyOnWriteArrayList<>();
     private volatile ClusterState state = ClusterState.empty();
 
@@ -52,8 +52,8 @@ public final class Store implements StateMachine {
      * @param entry that holds the log of the transaction, and nothing else
      * @param transaction no more changes may be made in it
      */
-    public void decided(ByteString entry, Transaction transaction) {
-        decided.add(new Decided(entry, transaction.toCommit()));
+    public void recordProposal(ByteString entry, Transaction transaction) {
+        decided.add(new Proposal(entry, transaction.toCommit()));
         while (decided.size() > DECIDED_MAX) {
             decided.poll();
         }
@@ -61,7 +61,7 @@ public final class Store implements StateMachine {
 
     @Override
     public void apply(long index, ByteString entry) {
-        for (Decided next = decided.poll(); next != null; next = decided.poll()) {
+        for (Proposal next = decided.poll(); next != null; next = decided.poll()) {
             if (next.commit().before() == state && next.entry().equals(entry)) {
                 publish(next.commit());
                 return;

@@ -61,13 +61,13 @@ final class TaskEncoder {
         TaskChange.Builder change = TaskChange.newBuilder().setId(after.getId()).setMade(known == null);
         Task before = known == null ? Task.getDefaultInstance() : known;
         if (!after.getServiceId().equals(before.getServiceId())) {
-            change.setServiceId(place(after.getServiceId()));
+            change.setServiceId(stringIndex(after.getServiceId()));
             if (after.getServiceId().isEmpty()) {
                 change.addCleared(Task.SERVICE_ID_FIELD_NUMBER);
             }
         }
         if (!after.getNodeId().equals(before.getNodeId())) {
-            change.setNodeId(place(after.getNodeId()));
+            change.setNodeId(stringIndex(after.getNodeId()));
             if (after.getNodeId().isEmpty()) {
                 change.addCleared(Task.NODE_ID_FIELD_NUMBER);
             }
@@ -214,19 +214,19 @@ final class TaskEncoder {
             }
         }
         if (!after.getMessage().equals(before.getMessage())) {
-            change.setMessage(place(after.getMessage()));
+            change.setMessage(stringIndex(after.getMessage()));
             if (after.getMessage().isEmpty()) {
                 change.addCleared(TaskStatus.MESSAGE_FIELD_NUMBER);
             }
         }
         if (!after.getErr().equals(before.getErr())) {
-            change.setErr(place(after.getErr()));
+            change.setErr(stringIndex(after.getErr()));
             if (after.getErr().isEmpty()) {
                 change.addCleared(TaskStatus.ERR_FIELD_NUMBER);
             }
         }
         if (!after.getAppliedBy().equals(before.getAppliedBy())) {
-            change.setAppliedBy(place(after.getAppliedBy()));
+            change.setAppliedBy(stringIndex(after.getAppliedBy()));
             if (after.getAppliedBy().isEmpty()) {
                 change.addCleared(TaskStatus.APPLIED_BY_FIELD_NUMBER);
             }
@@ -291,13 +291,13 @@ final class TaskEncoder {
             return AttachmentChange.newBuilder().setRest(attachment).build();
         }
         return AttachmentChange.newBuilder()
-                .setNetworkId(place(network.getId()))
+                .setNetworkId(stringIndex(network.getId()))
                 .setRest(attachment.toBuilder().clearNetwork())
                 .build();
     }
 
     /** Returns the place of a string, counted from 1; 0 stands for the empty one. */
-    private int place(String string) {
+    private int stringIndex(String string) {
         if (string.isEmpty()) {
             return 0;
         }

@@ -41,7 +41,7 @@ public final class Transaction {
     private final List<RequestOutcome> outcomes = new ArrayList<>();
     private int fullAt = Integer.MAX_VALUE;
     /** This and the next are made when they are asked for, and forgotten when something changes again. */
-    private @Nullable Outcome outcome;
+    private @Nullable NetChanges outcome;
 
     private @Nullable ClusterState committed;
 
@@ -88,7 +88,7 @@ public final class Transaction {
     }
 
     /** Lets this many more changes in until {@link #isFull()}, a bound that those who change much keep to. */
-    public void allow(int changes) {
+    public void setChangeBudget(int changes) {
         fullAt = events.size() + changes;
     }
 
@@ -126,13 +126,13 @@ public final class Transaction {
     }
 
     /** Remembers what a request is answered, so that the same request, sent again, has no second effect. */
-    public void answer(String requestId, CommandResult result) {
+    public void recordResult(String requestId, CommandResult result) {
         outcomes.add(RequestOutcome.newBuilder()
                 .setRequestId(requestId)
                 .setResult(result)
                 .build());
         changed();
-        state = state.withOutcome(requestId, result);
+        state = state.withCommandResult(requestId, result);
     }
 
     /** Returns a point to which {@link #rollBack} can return. */
@@ -163,7 +163,7 @@ public final class Transaction {
      * when they make it again from the log.
      */
     Commit toCommit() {
-        Outcome outcome = outcome();
+        NetChanges outcome = netChanges();
         List<Event<?>> all = new ArrayList<>(outcome.others);
         all.addAll(outcome.tasks);
         return new Commit(base, commit(), all, false);
@@ -171,7 +171,7 @@ public final class Transaction {
 
     /** Returns the changes as followers apply them. */
     public LogTransaction toLog() {
-        Outcome outcome = outcome();
+        NetChanges outcome = netChanges();
         LogTransaction.Builder log = LogTransaction.newBuilder().addAllOutcomes(outcomes);
         for (Event<?> event : outcome.others) {
             Event<Cluster> cluster = event.as(Kind.CLUSTER);
@@ -198,12 +198,12 @@ public final class Transaction {
         committed = null;
     }
 
-    private Outcome outcome() {
-        Outcome known = outcome;
+    private NetChanges netChanges() {
+        NetChanges known = outcome;
         if (known != null) {
             return known;
         }
-        Outcome made = new Outcome(new ArrayList<>(), new ArrayList<>());
+        NetChanges made = new NetChanges(new ArrayList<>(), new ArrayList<>());
         Map<ObjectKey, Touched<?>> touched = new LinkedHashMap<>();
         for (Event<?> event : events) {
             ObjectKey key = new ObjectKey(event.kind(), event.id());
@@ -214,7 +214,7 @@ public final class Transaction {
         return made;
     }
 
-    private <T extends Message> void collect(Touched<T> touched, Outcome into) {
+    private <T extends Message> void collect(Touched<T> touched, NetChanges into) {
         Kind<T> kind = touched.first.kind();
         T before = touched.first.before();
         // One that was removed and made again is a new one: it is as old as this transaction.
@@ -262,7 +262,7 @@ public final class Transaction {
                             change.getRemoval().getId());
                 case FEATURE_LEVEL -> {
                     if (change.getFeatureLevel() > FeatureLevel.CURRENT) {
-                        throw new IllegalStateException(FeatureLevel.tooNew(change.getFeatureLevel()));
+                        throw new IllegalStateException(FeatureLevel.tooNewMessage(change.getFeatureLevel()));
                     }
                 }
                 case KIND_NOT_SET ->
@@ -285,7 +285,7 @@ public final class Transaction {
                             .build());
         }
         for (RequestOutcome outcome : logged.getOutcomesList()) {
-            answer(outcome.getRequestId(), outcome.getResult());
+            recordResult(outcome.getRequestId(), outcome.getResult());
         }
     }
 
@@ -316,7 +316,7 @@ public final class Transaction {
      * @param others all removals, and all writes except tasks
      * @param tasks the task writes
      */
-    private record Outcome(List<Event<?>> others, List<Event<Task>> tasks) {}
+    private record NetChanges(List<Event<?>> others, List<Event<Task>> tasks) {}
 
     private static final class Touched<T extends Message> {
         final Event<T> first;

@@ -46,7 +46,7 @@ final class FeatureLevelTest {
     }
 
     @Test
-    void dataOfANewerLevelIsRefused() {
+    void rejectsDataOfNewerLevel() {
         int newer = FeatureLevel.CURRENT + 1;
 
         assertThatThrownBy(() -> replayed(newer)).hasMessageContaining("the cluster uses feature level " + newer);
@@ -54,7 +54,7 @@ final class FeatureLevelTest {
     }
 
     @Test
-    void levelsOfEarlierReleasesWriteNothingThatTheseCannotRead() {
+    void olderLevelsStayReadableByOlderReleases() {
         assertThat(raise(FeatureLevel.ACCESS_AND_REGISTRY).toLog().getChangesList())
                 .noneMatch(change -> change.hasFeatureLevel());
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class HashTrieTest {
     /** Each version beside a model of it, looked at again when many later ones were made. */
     @Property(tries = 300, seed = "1")
-    void everyVersionIsWhatItsChangesMadeIt(@ForAll long seed, @ForAll @IntRange(min = 1, max = 4000) int range) {
+    void everyVersionMatchesHashMap(@ForAll long seed, @ForAll @IntRange(min = 1, max = 4000) int range) {
         Random random = new Random(seed);
         List<HashTrie<Integer>> versions = new ArrayList<>();
         List<Map<String, Integer>> models = new ArrayList<>();
@@ -56,7 +56,7 @@ final class HashTrieTest {
 
     /** Whatever came and went before, the same keys lie in the same order, but for those with equal hashes. */
     @Property(tries = 100, seed = "1")
-    void theOrderFollowsFromTheKeys(@ForAll long seed) {
+    void iterationOrderDependsOnlyOnKeys(@ForAll long seed) {
         Random random = new Random(seed);
         HashTrie<String> one = HashTrie.empty();
         HashTrie<String> other = HashTrie.empty();

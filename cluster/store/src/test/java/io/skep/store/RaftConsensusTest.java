@@ -27,7 +27,7 @@ final class RaftConsensusTest {
     private Path directory;
 
     @Test
-    void theStateIsThereAgainAfterARestart() throws Exception {
+    void restoresStateAfterRestart() throws Exception {
         Store store = new Store();
         try (RaftConsensus consensus = RaftConsensus.bootstrap(settings(), new NoPeers(), store)) {
             long term = ready(consensus).get(10, TimeUnit.SECONDS).term();
@@ -39,7 +39,7 @@ final class RaftConsensusTest {
                             () -> consensus.propose(term + 1, ByteString.EMPTY).get(10, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(Consensus.NotLeaderException.class);
             assertThatThrownBy(() -> consensus.removeMember("self").get(10, TimeUnit.SECONDS))
-                    .hasCauseInstanceOf(Consensus.RefusedException.class);
+                    .hasCauseInstanceOf(Consensus.RejectedException.class);
             assertThat(consensus.members())
                     .singleElement()
                     .satisfies(member -> assertThat(member.leader() && member.voter() && member.reachable())
@@ -54,7 +54,7 @@ final class RaftConsensusTest {
     }
 
     @Test
-    void anEntryThatCannotBeAppliedEndsThisManagersPart() throws Exception {
+    void stopsWhenEntryCannotBeApplied() throws Exception {
         try (RaftConsensus consensus = RaftConsensus.bootstrap(settings(), new NoPeers(), new Store())) {
             long term = ready(consensus).get(10, TimeUnit.SECONDS).term();
             CompletableFuture<Long> broken = consensus.propose(

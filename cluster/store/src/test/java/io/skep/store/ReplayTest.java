@@ -52,7 +52,7 @@ final class ReplayTest {
     private static final int NAMES = 6;
 
     @Property(tries = 150, seed = "1")
-    void applyingTheLogGivesTheStateThatTheLeaderDecidedOn(@ForAll long seed) {
+    void replayReproducesLeaderState(@ForAll long seed) {
         Random random = new Random(seed);
         Store follower = new Store();
         ClusterState leader = ClusterState.empty();
@@ -63,7 +63,7 @@ final class ReplayTest {
     }
 
     @Property(tries = 100, seed = "1")
-    void aSnapshotGivesTheSameStateAndTheLogGoesOnFromIt(@ForAll long seed) throws IOException {
+    void snapshotRestoresStateAndLogContinues(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         Store follower = new Store();
         ClusterState leader = ClusterState.empty();
@@ -92,7 +92,7 @@ final class ReplayTest {
     }
 
     @Property(tries = 2000, seed = "1")
-    void aTaskSurvivesItsEncodings(@ForAll long seed) {
+    void taskEncodingRoundTrips(@ForAll long seed) {
         Random random = new Random(seed);
         ClusterState state = ClusterState.empty()
                 .with(Kind.SERVICE, "service-0", service(random, 0))
@@ -116,7 +116,7 @@ final class ReplayTest {
 
     /** Whatever becomes of what the leader proposed, its own store holds what those of its followers hold. */
     @Property(tries = 200, seed = "1")
-    void theStoreOfTheLeaderIsThatOfItsFollowers(@ForAll long seed) {
+    void leaderAndFollowerStoresMatch(@ForAll long seed) {
         Random random = new Random(seed);
         Store own = new Store();
         Store follower = new Store();
@@ -144,7 +144,7 @@ final class ReplayTest {
                         .toByteString();
                 head = transaction.commit();
                 if (led) {
-                    own.decided(entry, transaction);
+                    own.recordProposal(entry, transaction);
                 }
                 proposed.add(entry);
             }
@@ -166,7 +166,7 @@ final class ReplayTest {
     }
 
     @Property(tries = 100, seed = "1")
-    void whatIsRolledBackWasNeverThere(@ForAll long seed) {
+    void rollbackLeavesNoTrace(@ForAll long seed) {
         Random random = new Random(seed);
         ClusterState base = step(random, ClusterState.empty(), 1, List.of());
         Transaction transaction = new Transaction(base, Instant.EPOCH);
@@ -175,7 +175,7 @@ final class ReplayTest {
         int events = transaction.events().size();
         Transaction.Savepoint savepoint = transaction.savepoint();
         change(random, transaction);
-        transaction.answer("refused", CommandResult.getDefaultInstance());
+        transaction.recordResult("refused", CommandResult.getDefaultInstance());
         transaction.rollBack(savepoint);
         assertSame(transaction.state(), kept);
         assertThat(transaction.events()).hasSize(events);
@@ -185,7 +185,7 @@ final class ReplayTest {
     }
 
     @Property(tries = 150, seed = "1")
-    void theLogHoldsEachObjectOnce(@ForAll long seed) {
+    void logsEachObjectOnce(@ForAll long seed) {
         Random random = new Random(seed);
         ClusterState base = step(random, ClusterState.empty(), 1, List.of());
         Transaction transaction = new Transaction(base, Instant.EPOCH);
@@ -220,7 +220,7 @@ final class ReplayTest {
     }
 
     @Test
-    void aTaskThatIsMadePlacedAndAllocatedIsOneChangeThatInherits() {
+    void logsNewScheduledTaskAsOneChangeInheritingFromService() {
         Transaction transaction = new Transaction(ClusterState.empty(), Instant.EPOCH);
         Service service = transaction.put(Kind.SERVICE, service(new Random(1), 1));
         Task task = Task.newBuilder()
@@ -257,7 +257,7 @@ final class ReplayTest {
     }
 
     @Test
-    void whatIsMadeAndRemovedAgainLeavesNoTraceInTheLog() {
+    void createdThenRemovedObjectIsNotLogged() {
         Transaction transaction = new Transaction(ClusterState.empty(), Instant.EPOCH);
         transaction.put(Kind.NODE, node(new Random(1), 1));
         transaction.remove(Kind.NODE, "node-1");
@@ -267,7 +267,7 @@ final class ReplayTest {
     }
 
     @Test
-    void aNameGoesToWhoHasItInTheEnd() {
+    void nameIndexFollowsFinalOwner() {
         Transaction first = new Transaction(ClusterState.empty(), Instant.EPOCH);
         first.put(Kind.NETWORK, network("a", "old"));
         first.put(Kind.NETWORK, network("b", "other"));
@@ -325,7 +325,7 @@ final class ReplayTest {
             case 5 -> transaction.remove(Kind.TASK, "task-" + number);
             case 6 -> transaction.remove(Kind.NODE, "node-" + number);
             case 7 ->
-                transaction.answer(
+                transaction.recordResult(
                         "request-" + random.nextInt(20),
                         CommandResult.newBuilder().setId("result-" + number).build());
             default -> transaction.put(Kind.TASK, task(random, transaction.state(), number));
@@ -451,9 +451,9 @@ final class ReplayTest {
 
     private static void assertSame(ClusterState one, ClusterState other) {
         assertThat(one.version()).isEqualTo(other.version());
-        assertThat(one.requests()).isEqualTo(other.requests());
-        for (String request : one.requests()) {
-            assertThat(one.outcome(request)).isEqualTo(other.outcome(request));
+        assertThat(one.requestIds()).isEqualTo(other.requestIds());
+        for (String request : one.requestIds()) {
+            assertThat(one.commandResult(request)).isEqualTo(other.commandResult(request));
         }
         for (Kind<?> kind : Kind.ALL) {
             assertSameTable(one, other, kind);

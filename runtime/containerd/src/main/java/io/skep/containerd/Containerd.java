@@ -66,7 +66,7 @@ public final class Containerd implements AutoCloseable {
                 .build();
         Metadata headers = new Metadata();
         headers.put(NAMESPACE, namespace);
-        Channel others = ClientInterceptors.intercept(connection, new LostConnections());
+        Channel others = ClientInterceptors.intercept(connection, new ConnectionLossInterceptor());
         direct = new UnaryChannel(UnixDomainSocketAddress.of(socket), MESSAGE_BYTES_MAX, others, loops);
         channel = ClientInterceptors.intercept(direct, MetadataUtils.newAttachHeadersInterceptor(headers));
         blobFiles = new BlobFiles(IntrospectionGrpc.newBlockingStub(channel));
@@ -114,7 +114,7 @@ public final class Containerd implements AutoCloseable {
     }
 
     /** Returns the result of a call, or empty if it fails with NOT_FOUND. */
-    public static <T> Optional<T> found(Supplier<T> call) {
+    public static <T> Optional<T> ignoreNotFound(Supplier<T> call) {
         try {
             return Optional.of(call.get());
         } catch (StatusRuntimeException e) {
@@ -126,7 +126,7 @@ public final class Containerd implements AutoCloseable {
     }
 
     /** Returns an interceptor under which all that is made belongs to a lease, so that it is not collected. */
-    public static ClientInterceptor under(String leaseId) {
+    public static ClientInterceptor withLease(String leaseId) {
         Metadata headers = new Metadata();
         headers.put(LEASE, leaseId);
         return MetadataUtils.newAttachHeadersInterceptor(headers);

@@ -25,10 +25,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class ContainerdProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerdProcess.class);
-    private static final Duration RESTART_PAUSE_MIN = Duration.ofMillis(200);
-    private static final Duration RESTART_PAUSE_MAX = Duration.ofSeconds(10);
+    private static final Duration RESTART_DELAY_MIN = Duration.ofMillis(200);
+    private static final Duration RESTART_DELAY_MAX = Duration.ofSeconds(10);
     private static final Duration HEALTHY_AFTER = Duration.ofSeconds(30);
-    private static final Duration SOCKET_PATIENCE = Duration.ofSeconds(10);
+    private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     /**
@@ -48,7 +48,7 @@ public final class ContainerdProcess implements AutoCloseable {
             "io.containerd.monitor.container.v1.restart");
 
     private final String command;
-    private final Path folder;
+    private final Path directory;
     private final Path socket;
     private final Thread supervisor;
     private volatile @Nullable ProcessHandle running;
@@ -63,12 +63,12 @@ public final class ContainerdProcess implements AutoCloseable {
      */
     public ContainerdProcess(String command, Path data, Path runtime) throws IOException {
         this.command = command;
-        this.folder = runtime.resolve("containerd");
-        this.socket = folder.resolve("containerd.sock");
-        Files.createDirectories(folder);
+        this.directory = runtime.resolve("containerd");
+        this.socket = directory.resolve("containerd.sock");
+        Files.createDirectories(directory);
         Files.createDirectories(data.resolve("containerd"));
-        write("containerd.toml", configuration(data.resolve("containerd"), folder, socket));
-        ProcessHandle left = leftover();
+        write("containerd.toml", configuration(data.resolve("containerd"), directory, socket));
+        ProcessHandle left = findRunning();
         running = left == null ? start() : left;
         supervisor = Thread.ofVirtual().name("engine-containerd").start(this::supervise);
     }
@@ -79,11 +79,11 @@ public final class ContainerdProcess implements AutoCloseable {
 
     /** Waits until containerd listens, or has had long enough for that. */
     public void awaitSocket() throws IOException, InterruptedException {
-        try (WatchService watch = folder.getFileSystem().newWatchService()) {
-            folder.register(watch, StandardWatchEventKinds.ENTRY_CREATE);
-            long end = System.nanoTime() + SOCKET_PATIENCE.toNanos();
+        try (WatchService watch = directory.getFileSystem().newWatchService()) {
+            directory.register(watch, StandardWatchEventKinds.ENTRY_CREATE);
+            long end = System.nanoTime() + SOCKET_TIMEOUT.toNanos();
             while (!Files.exists(socket) && System.nanoTime() - end < 0) {
-                WatchKey key = watch.poll(SOCKET_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+                WatchKey key = watch.poll(SOCKET_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
                 if (key != null) {
                     key.pollEvents();
                     key.reset();
@@ -112,8 +112,8 @@ public final class ContainerdProcess implements AutoCloseable {
     }
 
     /** Returns the containerd of a former engine, if it lives. */
-    private @Nullable ProcessHandle leftover() throws IOException {
-        Path pidFile = folder.resolve("containerd.pid");
+    private @Nullable ProcessHandle findRunning() throws IOException {
+        Path pidFile = directory.resolve("containerd.pid");
         if (!Files.exists(pidFile)) {
             return null;
         }
@@ -122,7 +122,7 @@ public final class ContainerdProcess implements AutoCloseable {
             // A pid may have been given to another program since.
             byte[] line = Files.readAllBytes(Path.of("/proc", Long.toString(pid), "cmdline"));
             if (new String(line, StandardCharsets.UTF_8)
-                    .contains(folder.resolve("containerd.toml").toString())) {
+                    .contains(directory.resolve("containerd.toml").toString())) {
                 LOG.info("containerd: adopting running process, pid={}", pid);
                 return ProcessHandle.of(pid).orElse(null);
             }
@@ -136,10 +136,12 @@ public final class ContainerdProcess implements AutoCloseable {
         // One that was killed leaves its socket.
         Files.deleteIfExists(socket);
         ProcessBuilder builder = new ProcessBuilder(
-                        command, "--config", folder.resolve("containerd.toml").toString())
+                        command,
+                        "--config",
+                        directory.resolve("containerd.toml").toString())
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                        folder.resolve("containerd.log").toFile()))
+                        directory.resolve("containerd.log").toFile()))
                 .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
         // It would tell the service manager that it is ready, which is for this process to say.
         builder.environment().remove("NOTIFY_SOCKET");
@@ -149,7 +151,7 @@ public final class ContainerdProcess implements AutoCloseable {
     }
 
     private void supervise() {
-        Duration pause = RESTART_PAUSE_MIN;
+        Duration pause = RESTART_DELAY_MIN;
         try {
             while (!closed) {
                 ProcessHandle now = running;
@@ -161,11 +163,11 @@ public final class ContainerdProcess implements AutoCloseable {
                     return;
                 }
                 boolean healthy = System.nanoTime() - startedNanos > HEALTHY_AFTER.toNanos();
-                pause = healthy ? RESTART_PAUSE_MIN : min(pause.multipliedBy(2), RESTART_PAUSE_MAX);
+                pause = healthy ? RESTART_DELAY_MIN : min(pause.multipliedBy(2), RESTART_DELAY_MAX);
                 LOG.warn(
                         "containerd: process exited, restarting in {} ms; see {}",
                         pause.toMillis(),
-                        folder.resolve("containerd.log"));
+                        directory.resolve("containerd.log"));
                 Thread.sleep(pause);
                 synchronized (this) {
                     if (!closed) {
@@ -181,7 +183,7 @@ public final class ContainerdProcess implements AutoCloseable {
     }
 
     private void write(String name, String text) throws IOException {
-        AtomicFiles.write(folder.resolve(name), text.getBytes(StandardCharsets.UTF_8));
+        AtomicFiles.write(directory.resolve(name), text.getBytes(StandardCharsets.UTF_8));
     }
 
     private static Duration min(Duration one, Duration other) {

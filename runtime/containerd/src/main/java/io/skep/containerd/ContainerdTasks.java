@@ -40,25 +40,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ContainerdTasks {
     /** What is told of a process whose end nobody saw: as if it had been killed. */
-    private static final int LOST = 137;
+    private static final int LOST_EXIT_CODE = 137;
 
     /** What containerd says when a shim went away under a call. */
-    private static final String HUNG_UP = "ttrpc: closed";
+    private static final String SHIM_CLOSED = "ttrpc: closed";
 
     private static final Duration RETRY = Duration.ofMillis(200);
 
     private final Containerd containerd;
-    private final Duration patience;
+    private final Duration timeout;
 
     /** @param patience how long the program that runs containers may take for one call */
     public ContainerdTasks(Containerd containerd, Duration patience) {
         this.containerd = containerd;
-        this.patience = patience;
+        this.timeout = patience;
     }
 
     /** Containerd passes the deadline on: with it the shim kills a runtime that hangs, in a hook for instance. */
     private TasksGrpc.TasksBlockingStub tasks() {
-        return containerd.tasks().withDeadlineAfter(patience);
+        return containerd.tasks().withDeadlineAfter(timeout);
     }
 
     /**
@@ -135,7 +135,7 @@ public final class ContainerdTasks {
             } catch (StatusRuntimeException e) {
                 switch (e.getStatus().getCode()) {
                     case NOT_FOUND -> {
-                        return new Exit(LOST, Instant.EPOCH);
+                        return new Exit(LOST_EXIT_CODE, Instant.EPOCH);
                     }
                     case CANCELLED -> throw new InterruptedException();
                     default -> Thread.sleep(RETRY);
@@ -148,7 +148,7 @@ public final class ContainerdTasks {
     public Optional<Process> get(String id, String execId) {
         GetRequest request =
                 GetRequest.newBuilder().setContainerId(id).setExecId(execId).build();
-        return call(() -> Containerd.found(
+        return call(() -> Containerd.ignoreNotFound(
                 () -> containerd.tasks().withWaitForReady().get(request).getProcess()));
     }
 
@@ -232,9 +232,9 @@ public final class ContainerdTasks {
     /** A shim goes when its processes are over, so one that has just hung up is as gone as one nobody knows. */
     private <T> boolean unlessGone(Supplier<T> call) {
         try {
-            return Containerd.found(call).isPresent();
+            return Containerd.ignoreNotFound(call).isPresent();
         } catch (StatusRuntimeException e) {
-            if (String.valueOf(e.getStatus().getDescription()).contains(HUNG_UP)) {
+            if (String.valueOf(e.getStatus().getDescription()).contains(SHIM_CLOSED)) {
                 return false;
             }
             throw translate(e);
@@ -246,7 +246,7 @@ public final class ContainerdTasks {
         if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
                 || String.valueOf(e.getStatus().getDescription()).contains("context deadline exceeded")) {
             return EngineException.internal(
-                    "container runtime did not respond within " + patience.toSeconds()
+                    "container runtime did not respond within " + timeout.toSeconds()
                             + " s; check whether the runtime or one of its hooks is blocked",
                     e);
         }

@@ -38,7 +38,7 @@ final class LayerVerifier {
     private static final int LOCKS = 16;
 
     private final Containerd containerd;
-    private final Layers layers;
+    private final LayerStore layers;
     private final List<ReentrantLock> locks =
             Stream.generate(ReentrantLock::new).limit(LOCKS).toList();
 
@@ -50,7 +50,7 @@ final class LayerVerifier {
         }
     });
 
-    LayerVerifier(Containerd containerd, Layers layers) {
+    LayerVerifier(Containerd containerd, LayerStore layers) {
         this.containerd = containerd;
         this.layers = layers;
     }
@@ -58,16 +58,16 @@ final class LayerVerifier {
     /** Syncs the files of a snapshot, and returns the labels that say so. */
     static Map<String, String> sync(Path directory) throws IOException {
         DiskSync.fileSystem(directory);
-        return Map.of(LABEL, SnapshotFiles.summary(directory) + " " + directory);
+        return Map.of(LABEL, SnapshotRepair.summary(directory) + " " + directory);
     }
 
     /** Makes the next use of a snapshot check it again. */
-    void forget(String name) {
+    void invalidate(String name) {
         checked.remove(name);
     }
 
     /** Checks a snapshot and those below it. */
-    void verifyChain(String name, Layers.Blobs blobs) {
+    void verifyChain(String name, LayerStore.BlobLocator blobs) {
         if (!name.isEmpty() && !checked.containsKey(name)) {
             verifyChain(layers.parent(name), blobs);
             verify(name, blobs);
@@ -75,7 +75,7 @@ final class LayerVerifier {
     }
 
     /** Checks one snapshot; those below it must have been checked. */
-    void verify(String name, Layers.Blobs blobs) {
+    void verify(String name, LayerStore.BlobLocator blobs) {
         if (checked.getOrDefault(name, false)) {
             return;
         }
@@ -90,7 +90,7 @@ final class LayerVerifier {
         }
     }
 
-    private boolean check(Info snapshot, Layers.Blobs blobs) {
+    private boolean check(Info snapshot, LayerStore.BlobLocator blobs) {
         String label = snapshot.getLabelsOrDefault(LABEL, "");
         if (matches(label)) {
             return true;
@@ -116,7 +116,7 @@ final class LayerVerifier {
         int space = label.indexOf(' ');
         try {
             return space > 0
-                    && SnapshotFiles.summary(Path.of(label.substring(space + 1)))
+                    && SnapshotRepair.summary(Path.of(label.substring(space + 1)))
                             .equals(label.substring(0, space));
         } catch (IOException _) {
             // The data root was moved, or the directory is damaged: the full comparison handles both.
@@ -126,16 +126,17 @@ final class LayerVerifier {
 
     private void repair(Info snapshot, Descriptor blob) throws IOException {
         String key = "verify-" + UUID.randomUUID();
-        Lease lease = Lease.begin(containerd, key, Instant.now());
+        Lease lease = Lease.create(containerd, key, Instant.now());
         try {
             Mount view = layers.view(key + "-view", snapshot.getName(), lease.interceptor())
                     .getFirst();
-            Path directory = Layers.lowerFolders(view).stream().findFirst().orElse(Path.of(view.getSource()));
+            Path directory =
+                    LayerStore.lowerDirectories(view).stream().findFirst().orElse(Path.of(view.getSource()));
             List<Mount> copy = layers.prepare(key, snapshot.getParent(), lease.interceptor());
             int repaired;
             try {
                 var _ = layers.apply(blob, copy, lease);
-                repaired = SnapshotFiles.repair(directory, Layers.writtenFolder(copy.getFirst()));
+                repaired = SnapshotRepair.repair(directory, LayerStore.upperDirectory(copy.getFirst()));
             } finally {
                 layers.discard(key);
             }
@@ -147,7 +148,7 @@ final class LayerVerifier {
                         snapshot.getName());
             }
         } finally {
-            lease.end(false);
+            lease.release(false);
         }
     }
 }

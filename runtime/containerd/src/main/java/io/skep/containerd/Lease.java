@@ -24,7 +24,7 @@ import java.util.UUID;
  * resources.
  */
 public final class Lease {
-    private static final Duration LIFE = Duration.ofHours(24);
+    private static final Duration LIFETIME = Duration.ofHours(24);
     private static final String EXPIRY = "containerd.io/gc.expire";
     private static final String FLAT = "containerd.io/gc.flat";
     private static final String PURPOSE = "io.skep/purpose";
@@ -42,7 +42,7 @@ public final class Lease {
      *
      * @param purpose attempts at the same thing have the same one
      */
-    public static Lease begin(Containerd containerd, String purpose, Instant now) {
+    public static Lease create(Containerd containerd, String purpose, Instant now) {
         String id = "skep-" + UUID.randomUUID();
         var _ = containerd
                 .leases()
@@ -50,7 +50,9 @@ public final class Lease {
                         .setId(id)
                         .putLabels(
                                 EXPIRY,
-                                now.plus(LIFE).truncatedTo(ChronoUnit.SECONDS).toString())
+                                now.plus(LIFETIME)
+                                        .truncatedTo(ChronoUnit.SECONDS)
+                                        .toString())
                         // A label must not be long, and a purpose may be.
                         .putLabels(PURPOSE, hash(purpose))
                         .build());
@@ -81,7 +83,7 @@ public final class Lease {
     }
 
     /** Returns the values that a label has in all leases that have it, by the ids of these. */
-    public static Map<String, String> labelled(Containerd containerd, String label) {
+    public static Map<String, String> findByLabel(Containerd containerd, String label) {
         Map<String, String> found = new HashMap<>();
         containerd
                 .leases()
@@ -102,16 +104,16 @@ public final class Lease {
 
     /** Returns what puts calls under this lease. */
     public ClientInterceptor interceptor() {
-        return Containerd.under(id);
+        return Containerd.withLease(id);
     }
 
     /** Keeps a content that is there; look afterwards whether it still is. */
-    public void keep(String digest) {
+    public void addContent(String digest) {
         add(digest, "content");
     }
 
     /** Keeps a snapshot that is there, and those below it; look afterwards whether it still is. */
-    public void keepSnapshot(String snapshotter, String name) {
+    public void addSnapshot(String snapshotter, String name) {
         add(name, "snapshots/" + snapshotter);
     }
 
@@ -120,7 +122,7 @@ public final class Lease {
                 .setId(id)
                 .setResource(Resource.newBuilder().setId(resource).setType(type))
                 .build();
-        var _ = Containerd.found(() -> containerd.leases().addResource(request));
+        var _ = Containerd.ignoreNotFound(() -> containerd.leases().addResource(request));
     }
 
     /**
@@ -128,8 +130,8 @@ public final class Lease {
      *
      * @param now whether it goes before this returns
      */
-    public void end(boolean now) {
-        end(id, now);
+    public void release(boolean now) {
+        release(id, now);
     }
 
     /**
@@ -137,22 +139,22 @@ public final class Lease {
      *
      * @param now whether what nothing refers to goes before this returns
      */
-    public void endAll(String purpose, boolean now) {
+    public void releaseAll(String purpose, boolean now) {
         String wanted = hash(purpose);
         containerd.leases().list(ListRequest.getDefaultInstance()).getLeasesList().stream()
                 .filter(each -> wanted.equals(each.getLabelsMap().get(PURPOSE)))
-                .forEach(each -> end(each.getId(), now));
+                .forEach(each -> release(each.getId(), now));
     }
 
     /** Ends a lease by its name, if there is one. */
-    public static void end(Containerd containerd, String id) {
+    public static void release(Containerd containerd, String id) {
         DeleteRequest request = DeleteRequest.newBuilder().setId(id).build();
-        var _ = Containerd.found(() -> containerd.leases().delete(request));
+        var _ = Containerd.ignoreNotFound(() -> containerd.leases().delete(request));
     }
 
-    private void end(String which, boolean now) {
+    private void release(String which, boolean now) {
         DeleteRequest request =
                 DeleteRequest.newBuilder().setId(which).setSync(now).build();
-        var _ = Containerd.found(() -> containerd.leases().delete(request));
+        var _ = Containerd.ignoreNotFound(() -> containerd.leases().delete(request));
     }
 }

@@ -7,8 +7,8 @@ import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.skep.containerd.UnaryConnection.Answer;
-import io.skep.containerd.UnaryConnection.NotTakenException;
+import io.skep.containerd.UnaryConnection.Response;
+import io.skep.containerd.UnaryConnection.UnprocessedException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -51,8 +51,8 @@ final class UnaryChannel extends Channel implements AutoCloseable {
     private static final String TIMEOUT = "grpc-timeout";
 
     private final SocketAddress address;
-    private final int answerBytesMax;
-    private final Channel others;
+    private final int responseBytesMax;
+    private final Channel fallback;
     private final ScheduledExecutorService timer;
     private final ConcurrentLinkedDeque<UnaryConnection> idle = new ConcurrentLinkedDeque<>();
     private final Map<UnaryConnection, Optional<Deadline>> busy = new ConcurrentHashMap<>();
@@ -66,8 +66,8 @@ final class UnaryChannel extends Channel implements AutoCloseable {
      */
     UnaryChannel(SocketAddress address, int answerBytesMax, Channel others, ScheduledExecutorService timer) {
         this.address = address;
-        this.answerBytesMax = answerBytesMax;
-        this.others = others;
+        this.responseBytesMax = answerBytesMax;
+        this.fallback = others;
         this.timer = timer;
     }
 
@@ -75,12 +75,12 @@ final class UnaryChannel extends Channel implements AutoCloseable {
     public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
         return method.getType() == MethodDescriptor.MethodType.UNARY && !options.isWaitForReady()
                 ? new Call<>(method, options)
-                : others.newCall(method, options);
+                : fallback.newCall(method, options);
     }
 
     @Override
     public String authority() {
-        return others.authority();
+        return fallback.authority();
     }
 
     /** One call, sent in one piece when the request is complete. */
@@ -121,9 +121,9 @@ final class UnaryChannel extends Channel implements AutoCloseable {
                 throw new IllegalStateException("halfClose requires a prior start and sendMessage");
             }
             byte[] bytes = bytes(method.streamRequest(message));
-            Answer answer = exchange(method, options.getDeadline(), headers, bytes);
+            Response answer = exchange(method, options.getDeadline(), headers, bytes);
             if (answer == null) {
-                other = others.newCall(method, options);
+                other = fallback.newCall(method, options);
                 other.start(responses, headers);
                 other.request(2);
                 other.sendMessage(message);
@@ -154,7 +154,7 @@ final class UnaryChannel extends Channel implements AutoCloseable {
     }
 
     /** Returns the answer to a call, or null when the request is too large for a connection. */
-    private @Nullable Answer exchange(
+    private @Nullable Response exchange(
             MethodDescriptor<?, ?> method, @Nullable Deadline deadline, Metadata headers, byte[] message) {
         Map<String, String> metadata = new LinkedHashMap<>();
         for (String name : headers.keys()) {
@@ -163,7 +163,7 @@ final class UnaryChannel extends Channel implements AutoCloseable {
         if (deadline != null) {
             long left = deadline.timeRemaining(TimeUnit.MILLISECONDS);
             if (left <= 0) {
-                return new Answer(Status.DEADLINE_EXCEEDED);
+                return new Response(Status.DEADLINE_EXCEEDED);
             }
             metadata.put(TIMEOUT, left + "m");
         }
@@ -173,9 +173,9 @@ final class UnaryChannel extends Channel implements AutoCloseable {
             UnaryConnection connection = kept;
             try {
                 if (connection == null) {
-                    connection = new UnaryConnection(address, answerBytesMax);
+                    connection = new UnaryConnection(address, responseBytesMax);
                 }
-                if (!connection.hasRoomFor(message.length)) {
+                if (!connection.fitsWindow(message.length)) {
                     discard(connection);
                     if (kept == null) {
                         return null;
@@ -189,18 +189,18 @@ final class UnaryChannel extends Channel implements AutoCloseable {
                 if (deadline != null) {
                     watch();
                 }
-                Answer answer = connection.call(path, metadata, message);
+                Response answer = connection.call(path, metadata, message);
                 release(connection);
                 return answer;
-            } catch (NotTakenException e) {
+            } catch (UnprocessedException e) {
                 discard(connection);
                 // One that was kept may be of a containerd that is gone.
                 if (kept == null) {
-                    return new Answer(unavailable(e));
+                    return new Response(unavailable(e));
                 }
             } catch (IOException e) {
                 discard(connection);
-                return new Answer(failure(deadline, e));
+                return new Response(failure(deadline, e));
             }
         }
     }
@@ -224,11 +224,11 @@ final class UnaryChannel extends Channel implements AutoCloseable {
 
     private void watch() {
         if (watching.compareAndSet(false, true)) {
-            var _ = timer.schedule(this::endOverdue, WATCH_SECONDS, TimeUnit.SECONDS);
+            var _ = timer.schedule(this::closeOverdue, WATCH_SECONDS, TimeUnit.SECONDS);
         }
     }
 
-    private void endOverdue() {
+    private void closeOverdue() {
         watching.set(false);
         boolean limited = false;
         for (Map.Entry<UnaryConnection, Optional<Deadline>> each : busy.entrySet()) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The receive windows are so large that no response fills them; a connection that has consumed half of its window is
  * {@link #isUsable not reused}. A request must fit into the peer's windows, which the peer replenishes as it reads: see
- * {@link #hasRoomFor}.
+ * {@link #fitsWindow}.
  *
  * <p>Not thread-safe, except that any thread may close it, which aborts the current call.
  */
@@ -50,28 +50,28 @@ final class UnaryConnection implements Closeable {
     private static final int SETTING_BYTES = 6;
     private static final int FRAME_HEADER_BYTES = 9;
     private static final int FRAME_BYTES_MAX = 1 << 14;
-    private static final int WINDOW_AT_FIRST = 65_535;
+    private static final int INITIAL_WINDOW = 65_535;
     private static final int WINDOW_OPENED = 1 << 30;
     private static final int STREAM_ID_MAX = 1 << 30;
     private static final int PREFIX_BYTES = 5;
     private static final int HEADER_BLOCK_BYTES_MAX = 1 << 16;
 
     private final SocketChannel socket;
-    private final int answerBytesMax;
+    private final int responseBytesMax;
     private final Http2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder(false);
     private final ByteBuffer in =
             ByteBuffer.allocate(FRAME_HEADER_BYTES + FRAME_BYTES_MAX).limit(0);
     private int stream = -1;
-    private long window = WINDOW_AT_FIRST;
-    private long streamWindow = WINDOW_AT_FIRST;
+    private long window = INITIAL_WINDOW;
+    private long streamWindow = INITIAL_WINDOW;
     private long received;
-    private boolean leaving;
+    private boolean goAwayReceived;
 
     /** The server did not process the call, so it is safe to retry. */
-    static final class NotTakenException extends IOException {
+    static final class UnprocessedException extends IOException {
         private static final long serialVersionUID = 1;
 
-        NotTakenException(String message, @Nullable Throwable cause) {
+        UnprocessedException(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
     }
@@ -81,9 +81,9 @@ final class UnaryConnection implements Closeable {
      *
      * @param message empty if the call failed
      */
-    record Answer(Status status, InputStream message) {
+    record Response(Status status, InputStream message) {
         /** That of a call that failed. */
-        Answer(Status status) {
+        Response(Status status) {
             this(status, InputStream.nullInputStream());
         }
     }
@@ -94,7 +94,7 @@ final class UnaryConnection implements Closeable {
      * @param answerBytesMax a longer answer is an error
      */
     UnaryConnection(SocketAddress address, int answerBytesMax) throws IOException {
-        this.answerBytesMax = answerBytesMax;
+        this.responseBytesMax = answerBytesMax;
         this.socket = SocketChannel.open(StandardProtocolFamily.UNIX);
         try {
             socket.connect(address);
@@ -112,13 +112,13 @@ final class UnaryConnection implements Closeable {
     }
 
     /** Whether a message of this size fits into the peer's flow-control windows. */
-    boolean hasRoomFor(int messageBytes) {
+    boolean fitsWindow(int messageBytes) {
         return messageBytes + PREFIX_BYTES <= Math.min(window, streamWindow);
     }
 
     /** Whether another call can be made here. */
     boolean isUsable() {
-        return !leaving && received < WINDOW_OPENED / 2 && stream < STREAM_ID_MAX && socket.isOpen();
+        return !goAwayReceived && received < WINDOW_OPENED / 2 && stream < STREAM_ID_MAX && socket.isOpen();
     }
 
     /**
@@ -126,9 +126,9 @@ final class UnaryConnection implements Closeable {
      *
      * @param path service and method
      * @param metadata sent with it; names in lower case
-     * @throws NotTakenException when the other side has not begun with it
+     * @throws UnprocessedException when the other side has not begun with it
      */
-    Answer call(String path, Map<String, String> metadata, byte[] message) throws IOException {
+    Response call(String path, Map<String, String> metadata, byte[] message) throws IOException {
         stream += 2;
         byte[] head = head(path, metadata);
         int frames = 2 + (message.length + PREFIX_BYTES) / FRAME_BYTES_MAX;
@@ -149,9 +149,9 @@ final class UnaryConnection implements Closeable {
             write(out.flip());
         } catch (IOException e) {
             // A unix socket says at once that nobody is there any more.
-            throw e.getClass() == IOException.class ? new NotTakenException(String.valueOf(e.getMessage()), e) : e;
+            throw e.getClass() == IOException.class ? new UnprocessedException(String.valueOf(e.getMessage()), e) : e;
         }
-        return answer();
+        return readResponse();
     }
 
     private static byte[] head(String path, Map<String, String> metadata) {
@@ -219,9 +219,9 @@ final class UnaryConnection implements Closeable {
                         throw new IOException("containerd sent more than one response message");
                     }
                     int length = ByteBuffer.wrap(bytes).getInt(1);
-                    if (bytes[0] != 0 || length < 0 || length > answerBytesMax) {
+                    if (bytes[0] != 0 || length < 0 || length > responseBytesMax) {
                         throw new IOException("containerd sent a compressed or oversized response: "
-                                + Integer.toUnsignedString(length) + " bytes, limit " + answerBytesMax);
+                                + Integer.toUnsignedString(length) + " bytes, limit " + responseBytesMax);
                     }
                     bytes = Arrays.copyOf(bytes, PREFIX_BYTES + length);
                 }
@@ -240,7 +240,7 @@ final class UnaryConnection implements Closeable {
         }
     }
 
-    private Answer answer() throws IOException {
+    private Response readResponse() throws IOException {
         Body body = new Body();
         ByteArrayOutputStream headers = new ByteArrayOutputStream();
         boolean last = false;
@@ -283,7 +283,7 @@ final class UnaryConnection implements Closeable {
                         headers.reset();
                         if (last) {
                             Status status = status(decoded);
-                            return status.isOk() ? new Answer(status, body.message()) : new Answer(status);
+                            return status.isOk() ? new Response(status, body.message()) : new Response(status);
                         }
                     }
                 }
@@ -291,7 +291,7 @@ final class UnaryConnection implements Closeable {
                     throw new IOException("containerd reset the stream with error code " + number(payload));
                 case SETTINGS -> {
                     if ((flags & ACKNOWLEDGED) == 0) {
-                        take(payload);
+                        applySettings(payload);
                         reply(SETTINGS, new byte[0]);
                     }
                 }
@@ -303,9 +303,9 @@ final class UnaryConnection implements Closeable {
                     }
                 }
                 case GOAWAY -> {
-                    leaving = true;
+                    goAwayReceived = true;
                     if (number(payload) < stream) {
-                        throw new NotTakenException("containerd is closing the connection", null);
+                        throw new UnprocessedException("containerd is closing the connection", null);
                     }
                 }
                 case WINDOW_UPDATE -> {
@@ -333,7 +333,7 @@ final class UnaryConnection implements Closeable {
         return payload.getInt();
     }
 
-    private void take(ByteBuffer settings) {
+    private void applySettings(ByteBuffer settings) {
         while (settings.remaining() >= SETTING_BYTES) {
             int name = settings.getShort();
             int value = settings.getInt();

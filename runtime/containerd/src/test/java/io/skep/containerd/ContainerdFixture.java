@@ -10,25 +10,25 @@ import java.nio.file.Path;
 
 /** A real containerd in a temporary directory, with a client connected to it. */
 public final class ContainerdFixture implements AutoCloseable {
-    public final Path folder;
+    public final Path directory;
     public final ContainerdProcess process;
     public final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
     public final Containerd containerd;
 
     public ContainerdFixture() throws IOException {
-        this(emptyFolder());
+        this(createTempDirectory());
     }
 
     /**
      * Returns a folder that is not in the temporary one of JUnit: /tmp may be an overlay, on which none can be made.
      */
-    public static Path emptyFolder() throws IOException {
+    public static Path createTempDirectory() throws IOException {
         return Files.createTempDirectory(Path.of("/var/tmp"), "skep-engine-test");
     }
 
     /** @param folder is deleted in the end */
     public ContainerdFixture(Path folder) throws IOException {
-        this.folder = folder;
+        this.directory = folder;
         process = new ContainerdProcess("containerd", folder.resolve("data"), folder.resolve("run"));
         containerd = new Containerd(process.socket(), "skep-test", loops);
         containerd
@@ -43,6 +43,6 @@ public final class ContainerdFixture implements AutoCloseable {
         containerd.close();
         process.close();
         loops.shutdownGracefully(0, 1, java.util.concurrent.TimeUnit.SECONDS).syncUninterruptibly();
-        AtomicFiles.deleteTree(folder);
+        AtomicFiles.deleteTree(directory);
     }
 }

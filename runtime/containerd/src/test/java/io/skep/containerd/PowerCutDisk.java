@@ -16,7 +16,7 @@ public final class PowerCutDisk implements AutoCloseable {
     private int cuts;
 
     public PowerCutDisk() throws IOException {
-        folder = ContainerdFixture.emptyFolder();
+        folder = ContainerdFixture.createTempDirectory();
         mount = Files.createDirectory(folder.resolve("mount"));
         try (RandomAccessFile disk = new RandomAccessFile(disk(0).toFile(), "rw")) {
             disk.setLength(SIZE_BYTES);

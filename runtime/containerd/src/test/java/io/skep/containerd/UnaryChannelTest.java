@@ -149,7 +149,7 @@ class UnaryChannelTest {
     }
 
     @Test
-    void answersOfAnySizeComeBack() {
+    void receivesResponsesOfAnySize() {
         for (int bytes : List.of(0, 1, 16_379, 16_384, 65_536, 10 << 20)) {
             assertThat(lengthOf(bytes)).isEqualTo(bytes);
         }
@@ -161,14 +161,14 @@ class UnaryChannelTest {
 
     /** The windows of a connection are smaller than the larger ones and than the sum of the smaller ones. */
     @Test
-    void requestsOfAnySizeArrive() {
+    void sendsRequestsOfAnySize() {
         for (int bytes : List.of(0, 16_370, 16_380, 40_000, 60_000, 60_000, 60_000, 3 << 20, 1)) {
             send(bytes);
         }
     }
 
     @Test
-    void aFailureHasItsCodeAndItsWords() throws Exception {
+    void reportsStatusCodeAndDescription() throws Exception {
         server.shutdownNow().awaitTermination();
         serve(new ImagesGrpc.ImagesImplBase() {
             @Override
@@ -183,11 +183,11 @@ class UnaryChannelTest {
     }
 
     @Test
-    void whatACallIsMadeUnderGoesWithIt() {
+    void sendsCallMetadata() {
         String lease = "l".repeat(300);
         var _ = containerd
                 .images()
-                .withInterceptors(Containerd.under(lease))
+                .withInterceptors(Containerd.withLease(lease))
                 .get(GetImageRequest.newBuilder().setName("1").build());
         Metadata received = headers;
         assertThat(received.get(LEASE)).isEqualTo(lease);
@@ -196,7 +196,7 @@ class UnaryChannelTest {
     }
 
     @Test
-    void manyCallsAtOnceGetTheirOwnAnswers() throws Exception {
+    void concurrentCallsGetTheirOwnResponses() throws Exception {
         List<Future<Integer>> answers = IntStream.range(0, 200)
                 .mapToObj(bytes -> threads.submit(() -> lengthOf(bytes)))
                 .toList();
@@ -206,7 +206,7 @@ class UnaryChannelTest {
     }
 
     @Test
-    void aServerThatWasReplacedIsFoundAtTheNextCall() throws Exception {
+    void reconnectsAfterServerRestart() throws Exception {
         assertThat(lengthOf(1)).isEqualTo(1);
         server.shutdownNow().awaitTermination();
         assertThatThrownBy(() -> lengthOf(1))
@@ -229,7 +229,7 @@ class UnaryChannelTest {
     }
 
     @Test
-    void aServerThatDoesNotAnswerIsGivenUpAfterTheDeadlineWhichItIsTold() {
+    void propagatesAndEnforcesDeadline() {
         assertThatThrownBy(() -> hang(Duration.ofMillis(50)))
                 .isInstanceOfSatisfying(
                         StatusRuntimeException.class,
@@ -241,7 +241,7 @@ class UnaryChannelTest {
     }
 
     @Test
-    void aThreadThatIsInterruptedAndAChannelThatIsClosedEndTheirCalls() throws Exception {
+    void interruptAndCloseCancelCalls() throws Exception {
         CompletableFuture<Status.Code> ended = new CompletableFuture<>();
         Thread caller = Thread.ofVirtual().start(() -> {
             try {

@@ -37,17 +37,17 @@ class UnaryConnectionTest {
     private Path folder = Path.of("");
 
     @BeforeTry
-    void makeFolder() throws IOException {
+    void createDirectory() throws IOException {
         folder = Files.createTempDirectory("skep-unary");
     }
 
     @AfterTry
-    void deleteFolder() throws IOException {
+    void deleteDirectory() throws IOException {
         Files.deleteIfExists(folder.resolve("socket"));
         Files.delete(folder);
     }
 
-    private UnaryConnection.Answer answer(byte[] sent) throws IOException {
+    private UnaryConnection.Response answer(byte[] sent) throws IOException {
         UnixDomainSocketAddress address = UnixDomainSocketAddress.of(folder.resolve("socket"));
         try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             server.bind(address);
@@ -94,8 +94,8 @@ class UnaryConnectionTest {
     }
 
     @Example
-    void anAnswerIsRead() throws IOException {
-        UnaryConnection.Answer answer = answer(joined(List.of(
+    void readsResponse() throws IOException {
+        UnaryConnection.Response answer = answer(joined(List.of(
                 frame(4, 0, 0, new byte[0]),
                 frame(1, 4, 1, headers(":status", "200")),
                 frame(0, 0, 1, BODY),
@@ -105,25 +105,25 @@ class UnaryConnectionTest {
     }
 
     @Example
-    void framesThatAreCutAreRefused() {
+    void rejectsTruncatedFrames() {
         for (int type : new int[] {3, 7, 8}) {
             assertRefused(frame(type, 0, 0, new byte[2]), "containerd sent a truncated frame");
         }
     }
 
     @Example
-    void aStatusThatIsNoneIsRefused() {
+    void rejectsInvalidStatus() {
         assertRefused(frame(1, 5, 1, headers("grpc-status", "x")), "a malformed gRPC status: x");
     }
 
     @Example
-    void aMessageThatIsNotEncodedIsRefused() {
+    void rejectsMalformedStatusMessage() {
         assertRefused(
                 frame(1, 5, 1, headers("grpc-status", "5", "grpc-message", "100%zz")), "a malformed gRPC status: 5");
     }
 
     @Example
-    void headersWithoutEndAreRefused() {
+    void rejectsUnboundedHeaders() {
         byte[] part = frame(9, 0, 1, new byte[1 << 14]);
         assertRefused(joined(List.of(part, part, part, part, part)), "header block of more than 65536 bytes");
     }
@@ -170,7 +170,7 @@ class UnaryConnectionTest {
     }
 
     @Property(tries = 500, seed = "1")
-    void anyAnswerIsReadOrRefused(@ForAll("answers") byte[] sent) {
+    void parsesOrRejectsAnyResponse(@ForAll("answers") byte[] sent) {
         try {
             assertThat(answer(sent).message().readAllBytes()).hasSizeLessThanOrEqualTo(ANSWER_BYTES_MAX);
         } catch (IOException e) {

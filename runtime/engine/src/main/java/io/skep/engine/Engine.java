@@ -11,30 +11,39 @@ import io.skep.common.EngineException;
 import io.skep.common.NodeConditions;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.ContainerdProcess;
-import io.skep.containerd.Layers;
+import io.skep.containerd.LayerStore;
 import io.skep.containerd.version.VersionResponse;
+import io.skep.engine.container.ContainerConfigMerger;
+import io.skep.engine.container.ContainerContext;
+import io.skep.engine.container.ContainerRecordStore;
+import io.skep.engine.container.Containers;
+import io.skep.engine.container.Execs;
+import io.skep.engine.container.Pipes;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.runtime.AppArmor;
-import io.skep.engine.runtime.ControlGroupParent;
-import io.skep.engine.runtime.Host;
+import io.skep.engine.runtime.CgroupParent;
+import io.skep.engine.runtime.HostFeatures;
 import io.skep.engine.runtime.RuntimeVersion;
 import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
 import io.skep.engine.volume.ImageMounts;
 import io.skep.engine.volume.VolumeMounts;
 import io.skep.engine.volume.Volumes;
+import io.skep.engine.workspace.BuildWorkspace;
+import io.skep.engine.workspace.CacheDirectories;
+import io.skep.engine.workspace.LayerCache;
 import io.skep.image.ImagePeers;
 import io.skep.image.ImageStore;
 import io.skep.image.Images;
-import io.skep.image.oci.Registries;
+import io.skep.image.distribution.DistributionClient;
 import io.skep.linux.KernelVersion;
 import io.skep.linux.SearchPath;
 import io.skep.network.LocalNetworking;
 import io.skep.network.NetworkFiles;
 import io.skep.network.Networks;
-import io.skep.network.kernel.Differences;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.overlay.GivenAddress;
+import io.skep.network.overlay.AllocatedAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,8 +71,8 @@ import org.slf4j.LoggerFactory;
  * The container engine of this node: containers on containerd, with their images, volumes and networks.
  *
  * <p>It starts in the background, so that the daemon can serve its API immediately: it starts or waits for containerd,
- * loads the records and adopts running containers. Until then, accessors block for up to {@link #START_PATIENCE}.
- * Losing containerd later is not fatal: calls fail until the client has reconnected.
+ * loads the records and adopts running containers. Until then, accessors block for up to {@link #START_TIMEOUT}. Losing
+ * containerd later is not fatal: calls fail until the client has reconnected.
  *
  * <p>Closing leaves containers running, because their shims do not need the engine. The next engine with the same
  * directories adopts them.
@@ -74,15 +83,15 @@ import org.slf4j.LoggerFactory;
 public final class Engine implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
     private static final String NAMESPACE = "skep";
-    private static final Duration START_PATIENCE = Duration.ofSeconds(60);
-    private static final Duration CONTAINERD_PATIENCE = Duration.ofSeconds(10);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration CONTAINERD_TIMEOUT = Duration.ofSeconds(10);
 
     /** The containerd client and the container pipes. */
     private record Connections(Containerd containerd, Pipes pipes) {}
 
     /** The components that exist once the engine has started. */
-    private record Started(
-            ContainerParts parts,
+    private record Components(
+            ContainerContext context,
             Containers containers,
             Images images,
             Execs execs,
@@ -93,7 +102,7 @@ public final class Engine implements AutoCloseable {
 
     private final EngineSettings settings;
     private final NodeConditions conditions;
-    private final ControlGroupParent cgroupParent;
+    private final CgroupParent cgroupParent;
     private final EngineEvents events = new EngineEvents();
     private final @Nullable ContainerdProcess process;
     private final String socket;
@@ -103,16 +112,16 @@ public final class Engine implements AutoCloseable {
             Thread.ofVirtual().name("engine-", 0).factory());
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("engine-timer").factory());
-    private final CacheFolders cacheFolders;
+    private final CacheDirectories cacheDirectories;
     private final AtomicReference<LayerCache> layerCache = new AtomicReference<>();
     private volatile @Nullable Connections connections;
     private volatile Runtimes runtimes;
     private volatile ImagePeers peers = ImagePeers.NONE;
-    private final Host host = Host.probe();
+    private final HostFeatures host = HostFeatures.probe();
     private volatile VersionResponse version = VersionResponse.getDefaultInstance();
     private volatile RuntimeVersion runtimeVersion = new RuntimeVersion("", "", "");
     private volatile RuntimeVersion initVersion = new RuntimeVersion("", "", "");
-    private final CompletableFuture<Started> started = new CompletableFuture<>();
+    private final CompletableFuture<Components> started = new CompletableFuture<>();
 
     /**
      * Begins to start an engine.
@@ -122,12 +131,12 @@ public final class Engine implements AutoCloseable {
     public Engine(EngineSettings settings, NodeConditions conditions) throws IOException {
         this.conditions = conditions;
         this.settings = settings;
-        cacheFolders = new CacheFolders(
+        cacheDirectories = new CacheDirectories(
                 settings.dataRoot().resolve("engine").resolve("build-folders"),
                 InstantSource.system(),
                 settings.buildCacheBytes());
         requireLinux();
-        cgroupParent = ControlGroupParent.of(settings.cgroupParent());
+        cgroupParent = CgroupParent.of(settings.cgroupParent());
         runtimes = Runtimes.of(
                 settings.runtimes(),
                 settings.defaultRuntime(),
@@ -182,13 +191,13 @@ public final class Engine implements AutoCloseable {
             // While containerd starts.
             Runtimes usable = usableRuntimes();
             runtimes = usable;
-            runtimeVersion = RuntimeVersion.of(usable.paths().getOrDefault(usable.normal(), ""));
+            runtimeVersion = RuntimeVersion.of(usable.paths().getOrDefault(usable.defaultName(), ""));
             awaitContainerd(opened.containerd());
-            Started made = make(usable, opened);
+            Components made = assemble(usable, opened);
             made.containers().recover();
             // After that: a program of a build may still run, and is stopped like any other.
-            Workbench.clear(buildFolder(), buildMounts(), made.containers(), made.store());
-            cacheFolders.clear();
+            BuildWorkspace.removeStale(buildDirectory(), buildMounts(), made.containers(), made.store());
+            cacheDirectories.removeIncomplete();
             started.complete(made);
             LOG.info(
                     "the engine is ready: {} containers",
@@ -207,7 +216,7 @@ public final class Engine implements AutoCloseable {
     }
 
     private Runtimes usableRuntimes() throws InterruptedException {
-        Runtimes usable = runtimes.on(host);
+        Runtimes usable = runtimes.checkedAgainst(host);
         return settings.defaultRuntime().isEmpty()
                 ? usable.preferringCrun(settings.dataRoot().resolve("engine").resolve("trial"), cgroupParent.path())
                 : usable;
@@ -223,7 +232,7 @@ public final class Engine implements AutoCloseable {
                 version = containerd
                         .version()
                         .withWaitForReady()
-                        .withDeadlineAfter(CONTAINERD_PATIENCE)
+                        .withDeadlineAfter(CONTAINERD_TIMEOUT)
                         .version(Empty.getDefaultInstance());
                 LOG.info("containerd {} at {}", version.getVersion(), socket);
                 return;
@@ -240,20 +249,20 @@ public final class Engine implements AutoCloseable {
     }
 
     /** Puts the parts together. */
-    private Started make(Runtimes usable, Connections opened) throws IOException {
+    private Components assemble(Runtimes usable, Connections opened) throws IOException {
         Containerd containerd = opened.containerd();
         Path root = settings.dataRoot().resolve("engine");
-        Layers layers = new Layers(containerd, Layers.usableSnapshotter(containerd));
-        ContainerFolder folder = new ContainerFolder(root.resolve("containers"));
+        LayerStore layers = new LayerStore(containerd, LayerStore.usableSnapshotter(containerd));
+        ContainerRecordStore folder = new ContainerRecordStore(root.resolve("containers"));
         ImageStore store = new ImageStore(containerd, layers, InstantSource.system());
-        Volumes volumes = new Volumes(root.resolve("volumes"), InstantSource.system(), events::tell);
+        Volumes volumes = new Volumes(root.resolve("volumes"), InstantSource.system(), events::publish);
         Networks networks = new Networks(
                 root.resolve("networks"),
                 settings.execRoot(),
                 NetworkNamespace.ofProcess(),
                 settings.networks(),
                 InstantSource.system(),
-                events::tell,
+                events::publish,
                 conditions);
         LocalNetworking networking = new LocalNetworking(
                 networks,
@@ -261,7 +270,7 @@ public final class Engine implements AutoCloseable {
                 new NetworkFiles(folder, settings.networks()),
                 executor);
         networking.reconcileHost();
-        ContainerParts parts = new ContainerParts(
+        ContainerContext parts = new ContainerContext(
                 containerd,
                 layers,
                 opened.pipes(),
@@ -280,23 +289,26 @@ public final class Engine implements AutoCloseable {
                 InstantSource.system(),
                 executor,
                 timer,
-                events::tell,
+                events::publish,
                 new AtomicBoolean());
         Containers containers = new Containers(
-                parts, store, new LogDrivers(folder::of, loops, executor, LogDrivers.JOURNAL), settings.containers());
+                parts,
+                store,
+                new LogDrivers(folder::directory, loops, executor, LogDrivers.JOURNAL),
+                settings.containers());
         Images images = new Images(
                 store,
                 containers::imageUsers,
-                new Registries(settings.registries(), System.getenv()),
-                image -> peers.ask(image),
+                new DistributionClient(settings.registries(), System.getenv()),
+                image -> peers.lookup(image),
                 InstantSource.system(),
-                events::tell);
-        return new Started(parts, containers, images, new Execs(parts), volumes, networks, networking, store);
+                events::publish);
+        return new Components(parts, containers, images, new Execs(parts), volumes, networks, networking, store);
     }
 
-    private Started started() {
+    private Components started() {
         try {
-            return started.get(START_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+            return started.get(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof EngineException failure
                     ? new EngineException(failure.kind(), failure.text(), failure)
@@ -323,7 +335,7 @@ public final class Engine implements AutoCloseable {
     }
 
     /** Sets the source of image blobs from other nodes of the cluster. */
-    public void peers(ImagePeers cluster) {
+    public void setImagePeers(ImagePeers cluster) {
         peers = cluster;
     }
 
@@ -333,17 +345,17 @@ public final class Engine implements AutoCloseable {
     }
 
     /** Begins to build an image; waits for the engine to start. */
-    public Workbench workbench() {
-        Started now = started();
+    public BuildWorkspace newBuildWorkspace() {
+        Components now = started();
         try {
-            return new Workbench(
-                    now.parts(),
+            return new BuildWorkspace(
+                    now.context(),
                     now.containers(),
                     now.store(),
                     now.images(),
                     layerCache(),
-                    cacheFolders,
-                    buildFolder(),
+                    cacheDirectories,
+                    buildDirectory(),
                     buildMounts());
         } catch (IOException e) {
             throw EngineException.internal("failed to create build workspace: " + e.getMessage(), e);
@@ -351,8 +363,8 @@ public final class Engine implements AutoCloseable {
     }
 
     /** Returns the layers and folders that are kept for builds. */
-    public List<Workbench.Kept> buildCache() {
-        return Stream.concat(layerCache().all().stream(), cacheFolders.all().stream())
+    public List<BuildWorkspace.CacheRecord> buildCache() {
+        return Stream.concat(layerCache().all().stream(), cacheDirectories.all().stream())
                 .toList();
     }
 
@@ -361,8 +373,8 @@ public final class Engine implements AutoCloseable {
      *
      * @return what is forgotten
      */
-    public List<Workbench.Kept> pruneBuildCache(Predicate<Workbench.Kept> unwanted) {
-        return Stream.concat(cacheFolders.forget(unwanted).stream(), layerCache().forget(unwanted).stream())
+    public List<BuildWorkspace.CacheRecord> pruneBuildCache(Predicate<BuildWorkspace.CacheRecord> unwanted) {
+        return Stream.concat(cacheDirectories.prune(unwanted).stream(), layerCache().evict(unwanted).stream())
                 .toList();
     }
 
@@ -372,12 +384,12 @@ public final class Engine implements AutoCloseable {
     }
 
     private LayerCache layerCache() {
-        ContainerParts parts = started().parts();
+        ContainerContext parts = started().context();
         layerCache.compareAndSet(null, new LayerCache(parts.containerd(), parts.layers()));
         return Objects.requireNonNull(layerCache.get());
     }
 
-    private Path buildFolder() {
+    private Path buildDirectory() {
         return settings.dataRoot().resolve("engine").resolve("builds");
     }
 
@@ -405,25 +417,25 @@ public final class Engine implements AutoCloseable {
      *
      * @param given the addresses that the managers allocated; empty on a node that is not a manager
      */
-    public List<Differences.Difference> networkDifferences(List<GivenAddress> given) throws IOException {
+    public List<NetworkDiff.Difference> networkDifferences(List<AllocatedAddress> given) throws IOException {
         return started().networking().differences(given);
     }
 
     /** Returns what the engine is made of, as far as it is known by now. */
     public EngineDescription description() {
-        Started now = started.isDone() && !started.isCompletedExceptionally() ? started.join() : null;
+        Components now = started.isDone() && !started.isCompletedExceptionally() ? started.join() : null;
         return new EngineDescription(
                 now != null,
                 socket,
                 version.getVersion(),
                 version.getRevision(),
                 NAMESPACE,
-                now == null ? "" : now.parts().layers().snapshotter(),
+                now == null ? "" : now.context().layers().snapshotter(),
                 host.unifiedCgroups(),
                 LogDrivers.names(),
-                ContainerDefaults.logDriver(settings.containers()),
+                ContainerConfigMerger.logDriver(settings.containers()),
                 runtimes.paths(),
-                runtimes.normal(),
+                runtimes.defaultName(),
                 runtimeVersion.version(),
                 runtimeVersion.commit(),
                 securityOptions(),
@@ -435,7 +447,7 @@ public final class Engine implements AutoCloseable {
                 warnings(now));
     }
 
-    private List<String> warnings(@Nullable Started now) {
+    private List<String> warnings(@Nullable Components now) {
         List<String> warnings = new ArrayList<>(host.controllers().warnings());
         KernelVersion.warning().ifPresent(warning -> warnings.add("WARNING: " + warning));
         if (now != null && !now.networks().warning().isEmpty()) {
@@ -483,7 +495,7 @@ public final class Engine implements AutoCloseable {
             return;
         }
         try {
-            Started now = started.join();
+            Components now = started.join();
             if (now.containers().isShuttingDown()) {
                 // No task is left, so the routing mesh and the overlay networks go too, and other nodes are told.
                 now.networks().cluster().leaveCluster();

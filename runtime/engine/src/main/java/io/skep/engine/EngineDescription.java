@@ -1,7 +1,7 @@
 package io.skep.engine;
 
-import io.skep.engine.runtime.Controllers;
-import io.skep.image.oci.RegistrySettings;
+import io.skep.engine.runtime.CgroupControllers;
+import io.skep.image.distribution.RegistrySettings;
 import java.util.List;
 import java.util.Map;
 
@@ -46,7 +46,7 @@ public record EngineDescription(
         String initVersion,
         String initCommit,
         RegistrySettings registries,
-        Controllers controllers,
+        CgroupControllers controllers,
         List<String> warnings) {
     public EngineDescription {
         logDrivers = List.copyOf(logDrivers);

@@ -15,7 +15,7 @@ public final class EngineEvents {
         return () -> listeners.remove(listener);
     }
 
-    void tell(EngineEvent event) {
+    public void publish(EngineEvent event) {
         listeners.forEach(each -> each.accept(event));
     }
 }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.NodeConditions;
 import io.skep.containerd.Tar;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.TestEngine;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.PortBindings;
-import io.skep.image.oci.RegistrySettings;
+import io.skep.image.distribution.RegistrySettings;
 import io.skep.linux.AtomicFiles;
 import io.skep.network.NetworkSettings;
 import java.io.ByteArrayInputStream;
@@ -28,12 +30,12 @@ final class EngineTest {
     private Path folder;
 
     @BeforeEach
-    void makeFolder() throws IOException {
+    void createDirectory() throws IOException {
         folder = Files.createTempDirectory(Path.of("/var/tmp"), "skep-engine-test");
     }
 
     @AfterEach
-    void removeFolder() throws IOException {
+    void deleteDirectory() throws IOException {
         AtomicFiles.deleteTree(folder);
     }
 
@@ -46,13 +48,13 @@ final class EngineTest {
                 "runc",
                 "",
                 RegistrySettings.DEFAULT,
-                NetworkSettings.USUAL,
+                NetworkSettings.DEFAULT,
                 HostConfig.getDefaultInstance(),
                 EngineSettings.BUILD_CACHE_BYTES);
     }
 
     @Test
-    void anEngineUsesItsOwnContainerdOrOneThatIsThere() throws Exception {
+    void usesManagedOrExternalContainerd() throws Exception {
         try (Engine own = new Engine(settings("own", ""), new NodeConditions(InstantSource.system()))) {
             assertThat(own.containers().all()).isEmpty();
             String socket = folder.resolve("own/run/containerd/containerd.sock").toString();
@@ -65,9 +67,9 @@ final class EngineTest {
     }
 
     @Test
-    void anEngineThatRanContainersLeavesTheHostAsItWas() throws Exception {
+    void leavesHostUnchanged() throws Exception {
         String group = "/" + folder.getFileName();
-        HostTraces before = HostTraces.of(group);
+        HostSnapshot before = HostSnapshot.of(group);
         EngineSettings usual = settings("passing", "");
         try (Engine engine = new Engine(
                 new EngineSettings(
@@ -90,7 +92,7 @@ final class EngineTest {
             Container container = engine.containers()
                     .create(
                             "passing",
-                            TestEngine.asked(
+                            TestEngine.createRequest(
                                     HostConfig.newBuilder()
                                             .putPortBindings("80/tcp", PortBindings.getDefaultInstance())
                                             .build(),
@@ -99,15 +101,15 @@ final class EngineTest {
                                     "1000"),
                             "");
             container.start();
-            assertThat(HostTraces.of(group).beyond(before).keySet())
+            assertThat(HostSnapshot.of(group).addedSince(before).keySet())
                     .contains("mounts", "shims", "links", "addresses", "routes", "packet filter", "control groups");
             engine.containers().remove(container, true, true);
         }
-        assertThat(HostTraces.of(group).beyond(before)).isEmpty();
+        assertThat(HostSnapshot.of(group).addedSince(before)).isEmpty();
     }
 
     @Test
-    void anEngineWithoutContainerdSaysWhatToDo() {
+    void missingContainerdErrorSuggestsFix() {
         String socket = folder.resolve("none.sock").toString();
         assertThatThrownBy(
                         () -> new Engine(settings("lost", socket), new NodeConditions(InstantSource.system())).close())

@@ -34,13 +34,13 @@ public interface Gossip extends AutoCloseable {
      */
     record Member(String name, InetAddress address, String meta) {
         /** Whether the node runs Skep. */
-        public boolean skep() {
+        public boolean isSkep() {
             return meta.startsWith("skep/");
         }
 
         /** Whether the node answers probes on the tunnel of the routing mesh, which version 1 does not. */
         public boolean answersMeshProbes() {
-            return skep() && !meta.equals("skep/1");
+            return isSkep() && !meta.equals("skep/1");
         }
     }
 
@@ -77,17 +77,17 @@ public interface Gossip extends AutoCloseable {
         }
 
         /** Another node has acknowledged and applied one of this node's disabled entries. */
-        default void noted(String networkId, String key, String member) {}
+        default void acknowledged(String networkId, String key, String member) {}
 
         /** Reports the live members by name. */
-        void members(Map<String, Member> byName);
+        void membersChanged(Map<String, Member> byName);
     }
 
     /** The keys of the cluster. Give all of them at each change; a rotation follows from their times. */
-    void keys(List<Key> keys);
+    void setKeys(List<Key> keys);
 
     /** Sets the manager addresses to join through. They are tried until one responds, and again when isolated. */
-    void seeds(List<InetAddress> managers);
+    void setSeeds(List<InetAddress> managers);
 
     /** Joins a network: the listener receives its entries, and local entries are published. */
     void join(String networkId);
@@ -99,7 +99,7 @@ public interface Gossip extends AutoCloseable {
     void put(String networkId, String table, String key, ByteString value);
 
     /** Acknowledges a disabled entry to its owner. Only Skep nodes understand the message, and it may be lost. */
-    void note(Entry entry);
+    void acknowledge(Entry entry);
 
     /** Removes an own entry. */
     void remove(String networkId, String table, String key);
@@ -108,7 +108,7 @@ public interface Gossip extends AutoCloseable {
      * Leaves the cluster gracefully, so that peers remove this node and its entries at once, and closes. Takes at most
      * a second. The listener receives no further events.
      */
-    void depart();
+    void leaveCluster();
 
     /** Stops without leaving: peers keep this node's entries for a few seconds, in case it restarts. */
     @Override

@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * One node's gossip protocol as a deterministic state machine: messages and time go in, messages and listener events
  * come out. It has no threads, clock, random source or sockets of its own, so a simulation can run hundreds of nodes
- * from a seed. {@link Membership} tracks members and {@link Tables} replicates network tables; this class joins the
+ * from a seed. {@link Memberlist} tracks members and {@link NetworkDb} replicates network tables; this class joins the
  * cluster through the seed addresses.
  */
 public final class GossipCore {
     private static final int SEEK_MILLIS = 1000;
     private static final int SEEK_MILLIS_MAX = 10_000;
 
-    private final Timers timers;
-    private final Tables tables;
-    private final Timers.Pulse seek;
+    private final TimerQueue timers;
+    private final NetworkDb tables;
+    private final TimerQueue.CoalescingTimer seek;
     private List<InetSocketAddress> seeds = List.of();
     private long patienceMillis = SEEK_MILLIS;
     private boolean started;
@@ -37,12 +37,12 @@ public final class GossipCore {
             InetSocketAddress address,
             String meta,
             Gossip.Listener listener,
-            Transport transport,
+            GossipTransport transport,
             RandomGenerator random,
             long nowMillis) {
-        this.timers = new Timers(nowMillis);
-        this.tables = new Tables(timers, transport, random, name, address, meta, listener);
-        this.seek = timers.new Pulse(this::seek);
+        this.timers = new TimerQueue(nowMillis);
+        this.tables = new NetworkDb(timers, transport, random, name, address, meta, listener);
+        this.seek = timers.new CoalescingTimer(this::contactSeeds);
     }
 
     /** Starts to talk. What was wanted before is done now. */
@@ -50,14 +50,14 @@ public final class GossipCore {
         started = true;
         timers.advance(nowMillis);
         tables.start();
-        seek.within(0);
+        seek.scheduleWithin(0);
     }
 
-    public void seeds(List<InetSocketAddress> addresses) {
+    public void setSeeds(List<InetSocketAddress> addresses) {
         if (!seeds.equals(addresses)) {
             seeds = addresses;
             patienceMillis = SEEK_MILLIS;
-            seek.within(0);
+            seek.scheduleWithin(0);
         }
     }
 
@@ -73,8 +73,8 @@ public final class GossipCore {
         tables.put(networkId, table, key, value);
     }
 
-    public void note(Gossip.Entry entry) {
-        tables.note(entry);
+    public void acknowledge(Gossip.Entry entry) {
+        tables.acknowledge(entry);
     }
 
     public void remove(String networkId, String table, String key) {
@@ -82,26 +82,26 @@ public final class GossipCore {
     }
 
     /** Announces a graceful leave, which takes a moment to reach the peers. */
-    public void depart() {
-        tables.depart();
+    public void leaveCluster() {
+        tables.leaveCluster();
         tables.membership().leave();
     }
 
-    public void datagram(InetSocketAddress from, ByteBuffer plain) {
-        for (Message message : MessageCodec.readDatagram(plain)) {
-            tables.membership().datagram(from, message);
+    public void handleDatagram(InetSocketAddress from, ByteBuffer plain) {
+        for (MemberlistMessage message : MemberlistCodec.readDatagram(plain)) {
+            tables.membership().handleDatagram(from, message);
         }
     }
 
     /** Takes a message of a stream and returns the answer, if there is one. */
-    public byte @Nullable [] stream(ByteBuffer plain) {
-        Message answer = tables.membership().stream(MessageCodec.readStream(plain));
-        return answer == null ? null : MessageCodec.stream(answer);
+    public byte @Nullable [] handleStream(ByteBuffer plain) {
+        MemberlistMessage answer = tables.membership().handleStream(MemberlistCodec.readStream(plain));
+        return answer == null ? null : MemberlistCodec.encodeStream(answer);
     }
 
     /** Whether there is nothing that others have still to be told. */
-    public boolean quiet() {
-        return tables.membership().quiet();
+    public boolean isIdle() {
+        return tables.membership().isIdle();
     }
 
     /** Does what has become due. To be called before each input too, so that it comes at the right time. */
@@ -112,13 +112,13 @@ public final class GossipCore {
     }
 
     /** Returns when something is due next. */
-    public long next() {
-        return started ? timers.next() : Long.MAX_VALUE;
+    public long nextDeadline() {
+        return started ? timers.nextDeadline() : Long.MAX_VALUE;
     }
 
     /** Asks all seeds while none of them is there: this node may be alone, or on the wrong side of a cut network. */
-    private void seek() {
-        Membership membership = tables.membership();
+    private void contactSeeds() {
+        Memberlist membership = tables.membership();
         InetSocketAddress self = membership.self().address;
         List<InetSocketAddress> others =
                 seeds.stream().filter(seed -> !seed.equals(self)).toList();
@@ -127,16 +127,16 @@ public final class GossipCore {
         if (absent.size() < others.size() || others.isEmpty()) {
             // Both sides of a partition may have seeds. Only seeds look for each other then, to bound the traffic.
             if (seeds.contains(self)) {
-                absent.forEach(seed -> membership.exchange(seed, true, () -> {}));
+                absent.forEach(seed -> membership.pushPull(seed, true, () -> {}));
             }
             patienceMillis = SEEK_MILLIS;
-            seek.within(SEEK_MILLIS_MAX);
+            seek.scheduleWithin(SEEK_MILLIS_MAX);
             return;
         }
         for (InetSocketAddress seed : others) {
-            membership.exchange(seed, true, () -> {});
+            membership.pushPull(seed, true, () -> {});
         }
-        seek.within(patienceMillis);
+        seek.scheduleWithin(patienceMillis);
         patienceMillis = Math.min(2 * patienceMillis, SEEK_MILLIS_MAX);
     }
 }

@@ -39,13 +39,13 @@ public final class GossipNode implements Gossip {
     public static final int PORT = 7946;
 
     private static final int INBOUND_MAX = 64;
-    private static final int INBOUND_BYTES_MAX = 2 * MessageCodec.STREAM_BYTES_MAX;
+    private static final int INBOUND_BYTES_MAX = 2 * MemberlistCodec.STREAM_BYTES_MAX;
     private static final int STREAM_MILLIS = 10_000;
     private static final int RECEIVE_BYTES = 1 << 20;
     private static final int ACCEPT_AGAIN_MILLIS = 1000;
     private static final int DATAGRAMS_AT_ONCE = 64;
-    private static final int FAREWELL_MILLIS = 1000;
-    private static final int COMPLAIN_MILLIS = 60_000;
+    private static final int LEAVE_TIMEOUT_MILLIS = 1000;
+    private static final int WARN_INTERVAL_MILLIS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(GossipNode.class);
 
@@ -54,8 +54,8 @@ public final class GossipNode implements Gossip {
     private final DatagramChannel datagrams;
     private final ServerSocketChannel server;
     private final SelectionKey connections;
-    private final ByteBuffer datagram = ByteBuffer.allocateDirect(MessageCodec.DATAGRAM_BYTES_MAX);
-    private final Queue<Runnable> wishes = new ConcurrentLinkedQueue<>();
+    private final ByteBuffer datagram = ByteBuffer.allocateDirect(MemberlistCodec.DATAGRAM_BYTES_MAX);
+    private final Queue<Runnable> pendingActions = new ConcurrentLinkedQueue<>();
     private final Set<StreamExchange> inbound = new LinkedHashSet<>();
     private final Set<StreamExchange> outbound = new LinkedHashSet<>();
     private final SecureRandom random = new SecureRandom();
@@ -65,10 +65,10 @@ public final class GossipNode implements Gossip {
     /** From then on the listener hears nothing more. */
     private volatile boolean ending;
 
-    private @Nullable Keyring keyring;
+    private @Nullable GossipKeyring keyring;
     private long endMillis = Long.MAX_VALUE;
     private long acceptAgainMillis;
-    private long complainedMillis = -COMPLAIN_MILLIS;
+    private long complainedMillis = -WARN_INTERVAL_MILLIS;
 
     /**
      * Opens the port and starts.
@@ -100,8 +100,8 @@ public final class GossipNode implements Gossip {
                 name,
                 new InetSocketAddress(advertised, port),
                 META,
-                new Guarded(listener),
-                new Sockets(),
+                new IsolatedListener(listener),
+                new SocketTransport(),
                 random,
                 now());
         this.thread = Thread.ofPlatform().name("gossip").daemon().unstarted(this::run);
@@ -116,9 +116,9 @@ public final class GossipNode implements Gossip {
     }
 
     @Override
-    public void keys(List<Key> keys) {
-        Keyring next = new Keyring(keys, random);
-        wish(() -> {
+    public void setKeys(List<Key> keys) {
+        GossipKeyring next = new GossipKeyring(keys, random);
+        submit(() -> {
             boolean first = keyring == null;
             keyring = next;
             if (first) {
@@ -128,49 +128,49 @@ public final class GossipNode implements Gossip {
     }
 
     @Override
-    public void seeds(List<InetAddress> managers) {
+    public void setSeeds(List<InetAddress> managers) {
         List<InetSocketAddress> addresses = managers.stream()
                 .distinct()
                 .map(address -> new InetSocketAddress(address, port))
                 .toList();
-        wish(() -> core.seeds(addresses));
+        submit(() -> core.setSeeds(addresses));
     }
 
     @Override
     public void join(String networkId) {
-        wish(() -> core.join(networkId));
+        submit(() -> core.join(networkId));
     }
 
     @Override
     public void leave(String networkId) {
-        wish(() -> core.leave(networkId));
+        submit(() -> core.leave(networkId));
     }
 
     @Override
     public void put(String networkId, String table, String key, ByteString value) {
-        if (value.size() > Tables.VALUE_BYTES_MAX) {
+        if (value.size() > NetworkDb.VALUE_BYTES_MAX) {
             throw new IllegalArgumentException("gossip entry of " + value.size() + " bytes exceeds the limit of "
-                    + Tables.VALUE_BYTES_MAX + " bytes");
+                    + NetworkDb.VALUE_BYTES_MAX + " bytes");
         }
-        wish(() -> core.put(networkId, table, key, value));
+        submit(() -> core.put(networkId, table, key, value));
     }
 
     @Override
-    public void note(Entry entry) {
-        wish(() -> core.note(entry));
+    public void acknowledge(Entry entry) {
+        submit(() -> core.acknowledge(entry));
     }
 
     @Override
     public void remove(String networkId, String table, String key) {
-        wish(() -> core.remove(networkId, table, key));
+        submit(() -> core.remove(networkId, table, key));
     }
 
     @Override
-    public void depart() {
+    public void leaveCluster() {
         ending = true;
-        wish(() -> {
-            core.depart();
-            endMillis = now() + FAREWELL_MILLIS;
+        submit(() -> {
+            core.leaveCluster();
+            endMillis = now() + LEAVE_TIMEOUT_MILLIS;
         });
         await();
     }
@@ -178,12 +178,12 @@ public final class GossipNode implements Gossip {
     @Override
     public void close() {
         ending = true;
-        wish(() -> endMillis = now());
+        submit(() -> endMillis = now());
         await();
     }
 
-    private void wish(Runnable wish) {
-        wishes.add(wish);
+    private void submit(Runnable wish) {
+        pendingActions.add(wish);
         selector.wakeup();
     }
 
@@ -194,7 +194,7 @@ public final class GossipNode implements Gossip {
         }
         try {
             // The listener may just now wait for a lock of the caller.
-            if (!thread.join(Duration.ofMillis(2 * FAREWELL_MILLIS))) {
+            if (!thread.join(Duration.ofMillis(2 * LEAVE_TIMEOUT_MILLIS))) {
                 closeSockets();
             }
         } catch (InterruptedException e) {
@@ -208,12 +208,12 @@ public final class GossipNode implements Gossip {
 
     private void run() {
         try {
-            while (now() < endMillis && (endMillis == Long.MAX_VALUE || !core.quiet())) {
+            while (now() < endMillis && (endMillis == Long.MAX_VALUE || !core.isIdle())) {
                 if (now() >= acceptAgainMillis) {
                     connections.interestOps(SelectionKey.OP_ACCEPT);
                 }
                 guard("run timers", () -> core.advance(now()));
-                long until = Math.min(endMillis, core.next());
+                long until = Math.min(endMillis, core.nextDeadline());
                 for (StreamExchange exchange : outbound) {
                     until = Math.min(until, exchange.deadlineMillis);
                 }
@@ -227,7 +227,7 @@ public final class GossipNode implements Gossip {
                     selector.select(until == Long.MAX_VALUE ? 0 : wait);
                 }
                 guard("run timers", () -> core.advance(now()));
-                for (Runnable wish = wishes.poll(); wish != null; wish = wishes.poll()) {
+                for (Runnable wish = pendingActions.poll(); wish != null; wish = pendingActions.poll()) {
                     guard("apply a local change", wish);
                 }
                 for (SelectionKey key : selector.selectedKeys()) {
@@ -268,7 +268,7 @@ public final class GossipNode implements Gossip {
                 receive();
             }
         } catch (IOException e) {
-            complain("the network", e);
+            logDropped("the network", e);
         }
     }
 
@@ -279,23 +279,23 @@ public final class GossipNode implements Gossip {
                 return;
             }
             datagram.flip();
-            Keyring keys = keyring;
+            GossipKeyring keys = keyring;
             if (keys == null) {
                 continue;
             }
             try {
-                core.datagram(from, keys.openDatagram(datagram));
+                core.handleDatagram(from, keys.decryptDatagram(datagram));
             } catch (MalformedMessageException e) {
-                complain(from, e);
+                logDropped(from, e);
             } catch (RuntimeException e) {
                 LOG.error("gossip: failed to handle a message from {}", from, e);
             }
         }
     }
 
-    private void complain(@Nullable Object from, Exception reason) {
+    private void logDropped(@Nullable Object from, Exception reason) {
         long now = now();
-        if (now - complainedMillis >= COMPLAIN_MILLIS) {
+        if (now - complainedMillis >= WARN_INTERVAL_MILLIS) {
             complainedMillis = now;
             LOG.warn("gossip: dropped a message from {}: {}", from, reason.getMessage());
         } else {
@@ -313,32 +313,32 @@ public final class GossipNode implements Gossip {
                 continue;
             }
             channel.configureBlocking(false);
-            inbound.add(new StreamExchange(selector, channel, null, this::answer, now() + STREAM_MILLIS));
+            inbound.add(new StreamExchange(selector, channel, null, this::respond, now() + STREAM_MILLIS));
         }
         acceptAgainMillis = 0;
         connections.interestOps(SelectionKey.OP_ACCEPT);
     }
 
-    private byte @Nullable [] answer(ByteBuffer sealed) {
-        Keyring keys = keyring;
+    private byte @Nullable [] respond(ByteBuffer encrypted) {
+        GossipKeyring keys = keyring;
         if (keys == null) {
             return null;
         }
-        byte[] answer = core.stream(keys.openStream(sealed));
-        return answer == null ? null : keys.sealStream(answer);
+        byte[] answer = core.handleStream(keys.decryptStream(encrypted));
+        return answer == null ? null : keys.encryptStream(answer);
     }
 
     private void proceed(StreamExchange exchange) {
         boolean over = true;
         try {
-            over = exchange.proceed();
-            if (inbound.stream().mapToLong(StreamExchange::held).sum() > INBOUND_BYTES_MAX) {
+            over = exchange.processIo();
+            if (inbound.stream().mapToLong(StreamExchange::bufferedBytes).sum() > INBOUND_BYTES_MAX) {
                 over = true;
             }
         } catch (IOException e) {
             LOG.debug("gossip: TCP connection failed: {}", e.getMessage());
         } catch (MalformedMessageException e) {
-            complain("a TCP connection", e);
+            logDropped("a TCP connection", e);
         } catch (RuntimeException e) {
             LOG.error("gossip: failed to handle a TCP message", e);
         }
@@ -373,24 +373,24 @@ public final class GossipNode implements Gossip {
         }
     }
 
-    private final class Sockets implements Transport {
+    private final class SocketTransport implements GossipTransport {
         @Override
-        public void datagram(InetSocketAddress to, byte[] message) {
-            Keyring keys = keyring;
+        public void sendDatagram(InetSocketAddress to, byte[] message) {
+            GossipKeyring keys = keyring;
             if (keys == null) {
                 return;
             }
             try {
-                datagrams.send(ByteBuffer.wrap(keys.sealDatagram(message)), to);
+                datagrams.send(ByteBuffer.wrap(keys.encryptDatagram(message)), to);
             } catch (IOException e) {
                 LOG.debug("gossip: failed to send a datagram to {}: {}", to, e.getMessage());
             }
         }
 
         @Override
-        public void stream(
-                InetSocketAddress to, byte[] question, long timeoutMillis, @Nullable Consumer<ByteBuffer> answer) {
-            Keyring keys = keyring;
+        public void sendStream(
+                InetSocketAddress to, byte[] request, long timeoutMillis, @Nullable Consumer<ByteBuffer> answer) {
+            GossipKeyring keys = keyring;
             if (keys == null) {
                 return;
             }
@@ -402,11 +402,11 @@ public final class GossipNode implements Gossip {
                     StreamExchange.Receiver receiver = answer == null
                             ? null
                             : message -> {
-                                answer.accept(keys.openStream(message));
+                                answer.accept(keys.decryptStream(message));
                                 return null;
                             };
                     outbound.add(new StreamExchange(
-                            selector, channel, keys.sealStream(question), receiver, now() + timeoutMillis));
+                            selector, channel, keys.encryptStream(request), receiver, now() + timeoutMillis));
                 } catch (IOException e) {
                     channel.close();
                     throw e;
@@ -418,10 +418,10 @@ public final class GossipNode implements Gossip {
     }
 
     /** Keeps a listener's exceptions from reaching the gossip thread. */
-    private final class Guarded implements Listener {
+    private final class IsolatedListener implements Listener {
         private final Listener listener;
 
-        private Guarded(Listener listener) {
+        private IsolatedListener(Listener listener) {
             this.listener = listener;
         }
 
@@ -447,13 +447,13 @@ public final class GossipNode implements Gossip {
         }
 
         @Override
-        public void noted(String networkId, String key, String member) {
-            tell("handle a withdrawal acknowledgement", () -> listener.noted(networkId, key, member));
+        public void acknowledged(String networkId, String key, String member) {
+            tell("handle a withdrawal acknowledgement", () -> listener.acknowledged(networkId, key, member));
         }
 
         @Override
-        public void members(Map<String, Member> byName) {
-            tell("handle a membership change", () -> listener.members(byName));
+        public void membersChanged(Map<String, Member> byName) {
+            tell("handle a membership change", () -> listener.membersChanged(byName));
         }
     }
 }

@@ -8,18 +8,18 @@ import java.util.List;
  * it tests the path to their gossip port.
  */
 public final class GossipPing {
-    private static final Message PING = new Message.Ping(1, "", null, "");
+    private static final MemberlistMessage PING = new MemberlistMessage.Ping(1, "", null, "");
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private GossipPing() {}
 
     /** Returns the ping as a UDP payload. */
     public static byte[] datagram(List<Gossip.Key> keys) {
-        return new Keyring(keys, RANDOM).sealDatagram(MessageCodec.datagram(PING));
+        return new GossipKeyring(keys, RANDOM).encryptDatagram(MemberlistCodec.encodeDatagram(PING));
     }
 
     /** Returns the ping as the content of a TCP connection. */
     public static byte[] stream(List<Gossip.Key> keys) {
-        return new Keyring(keys, RANDOM).sealStream(MessageCodec.stream(PING));
+        return new GossipKeyring(keys, RANDOM).encryptStream(MemberlistCodec.encodeStream(PING));
     }
 }

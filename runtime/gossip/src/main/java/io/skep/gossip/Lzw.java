@@ -14,7 +14,7 @@ final class Lzw {
 
     private Lzw() {}
 
-    static byte[] unpack(ByteBuffer in, int bytesMax) {
+    static byte[] decompress(ByteBuffer in, int bytesMax) {
         short[] prefixes = new short[1 << WIDTH_MAX];
         byte[] suffixes = new byte[1 << WIDTH_MAX];
         byte[] text = new byte[1 << WIDTH_MAX];

@@ -51,12 +51,12 @@ final class StreamExchange {
     }
 
     /** Bytes that it holds of what comes. */
-    int held() {
+    int bufferedBytes() {
         return in.length;
     }
 
     /** Goes on as far as the connection allows. Returns whether it is over. */
-    boolean proceed() throws IOException {
+    boolean processIo() throws IOException {
         if (key.isConnectable()) {
             channel.finishConnect();
             key.interestOps(SelectionKey.OP_WRITE);
@@ -98,9 +98,9 @@ final class StreamExchange {
 
     private void read() throws IOException {
         while (true) {
-            int wanted = received < Keyring.HEAD_BYTES
-                    ? Keyring.HEAD_BYTES
-                    : Keyring.HEAD_BYTES + Keyring.length(ByteBuffer.wrap(in));
+            int wanted = received < GossipKeyring.HEAD_BYTES
+                    ? GossipKeyring.HEAD_BYTES
+                    : GossipKeyring.HEAD_BYTES + GossipKeyring.length(ByteBuffer.wrap(in));
             if (received == wanted) {
                 done = true;
                 byte[] answer = receiver == null ? null : receiver.received(ByteBuffer.wrap(in, 0, received));

@@ -28,7 +28,7 @@ class GossipNodeTest {
     private static final String NETWORK = "0123456789abcdefghijklmno";
 
     /** Records the events that a node receives. */
-    private static final class Heard implements Listener {
+    private static final class RecordingListener implements Listener {
         private final Map<String, String> entries = new TreeMap<>();
         private Map<String, Member> members = Map.of();
         private int removals;
@@ -47,7 +47,7 @@ class GossipNodeTest {
         }
 
         @Override
-        public synchronized void members(Map<String, Member> byName) {
+        public synchronized void membersChanged(Map<String, Member> byName) {
             members = byName;
             notifyAll();
         }
@@ -71,22 +71,22 @@ class GossipNodeTest {
     }
 
     @Test
-    void nodesTellEachOther() throws Exception {
+    void propagatesEntries() throws Exception {
         int port = freePort();
-        Heard heardByOne = new Heard();
-        Heard heardByTwo = new Heard();
+        RecordingListener heardByOne = new RecordingListener();
+        RecordingListener heardByTwo = new RecordingListener();
         try (GossipNode one = node("one", "127.77.0.1", port, heardByOne);
                 GossipNode two = node("two", "127.77.0.2", port, heardByTwo)) {
-            one.keys(keys(1, 2, 3));
+            one.setKeys(keys(1, 2, 3));
             one.join(NETWORK);
             one.put(NETWORK, Gossip.PEERS, "early", ByteString.copyFromUtf8("a"));
             // One rotation later.
-            two.keys(keys(2, 3, 4));
+            two.setKeys(keys(2, 3, 4));
             two.join(NETWORK);
-            two.seeds(List.of(InetAddress.getByName("127.77.0.1")));
+            two.setSeeds(List.of(InetAddress.getByName("127.77.0.1")));
             heardByOne.awaitMembers("one", "two");
             heardByTwo.awaitMembers("one", "two");
-            assertThat(heardByTwo.members.values()).allMatch(Member::skep);
+            assertThat(heardByTwo.members.values()).allMatch(Member::isSkep);
             heardByTwo.awaitEntries(Map.of("early", "a of one"));
 
             // At once: an exchange of everything comes only each half minute, which is longer than is waited here.
@@ -97,14 +97,14 @@ class GossipNodeTest {
             one.remove(NETWORK, Gossip.PEERS, "early");
             heardByTwo.awaitEntries(Map.of());
 
-            one.keys(keys(2, 3, 4));
-            two.keys(keys(3, 4, 5));
+            one.setKeys(keys(2, 3, 4));
+            two.setKeys(keys(3, 4, 5));
             // Longer than what a network takes in one piece.
             String text = "x".repeat(20_000);
             one.put(NETWORK, Gossip.PEERS, "long", ByteString.copyFromUtf8(text));
             heardByTwo.awaitEntries(Map.of("long", text + " of one"));
 
-            two.depart();
+            two.leaveCluster();
             heardByOne.awaitMembers("one");
             heardByOne.awaitEntries(Map.of());
         }
@@ -112,25 +112,26 @@ class GossipNodeTest {
 
     /** Managers tell the nodes one after the other, and each has something to say meanwhile. */
     @Test
-    void noNodeIsLostWhileKeysAreReplaced() throws Exception {
+    void keyRotationLosesNoNode() throws Exception {
         int port = freePort();
-        List<Heard> heard = List.of(new Heard(), new Heard(), new Heard());
+        List<RecordingListener> heard =
+                List.of(new RecordingListener(), new RecordingListener(), new RecordingListener());
         List<GossipNode> nodes = new ArrayList<>();
         try {
             for (int i = 0; i < heard.size(); i++) {
                 nodes.add(node("node" + i, "127.77.1." + (i + 1), port, heard.get(i)));
                 start(nodes.get(i), "127.77.1.1");
             }
-            for (Heard each : heard) {
+            for (RecordingListener each : heard) {
                 each.awaitMembers("node0", "node1", "node2");
             }
             for (int first = 2; first < 5; first++) {
                 for (GossipNode told : nodes) {
-                    told.keys(keys(first, first + 1, first + 2));
+                    told.setKeys(keys(first, first + 1, first + 2));
                     for (int i = 0; i < nodes.size(); i++) {
                         String key = first + " " + nodes.indexOf(told) + " " + i;
                         nodes.get(i).put(NETWORK, Gossip.PEERS, key, ByteString.copyFromUtf8("v"));
-                        for (Heard other : heard) {
+                        for (RecordingListener other : heard) {
                             if (other != heard.get(i)) {
                                 other.await(() -> other.entries.containsKey(key));
                             }
@@ -138,7 +139,7 @@ class GossipNodeTest {
                     }
                 }
             }
-            for (Heard each : heard) {
+            for (RecordingListener each : heard) {
                 each.awaitMembers("node0", "node1", "node2");
                 assertThat(each.removals).isZero();
             }
@@ -149,18 +150,18 @@ class GossipNodeTest {
 
     /** Its entries stay with the others, but for those that it does not put again. */
     @Test
-    void aNodeThatStartsAgainIsNotMissed() throws Exception {
+    void restartedNodeIsNotDeclaredDead() throws Exception {
         int port = freePort();
-        Heard heard = new Heard();
+        RecordingListener heard = new RecordingListener();
         try (GossipNode one = node("one", "127.77.0.1", port, heard)) {
-            one.keys(keys(1, 2, 3));
+            one.setKeys(keys(1, 2, 3));
             one.join(NETWORK);
-            try (GossipNode two = node("two", "127.77.0.2", port, new Heard())) {
+            try (GossipNode two = node("two", "127.77.0.2", port, new RecordingListener())) {
                 start(two, "127.77.0.1");
                 two.put(NETWORK, Gossip.PEERS, "kept", ByteString.copyFromUtf8("a"));
                 heard.awaitEntries(Map.of("kept", "a of two"));
             }
-            Heard heardByNext = new Heard();
+            RecordingListener heardByNext = new RecordingListener();
             try (GossipNode two = node("two", "127.77.0.2", port, heardByNext)) {
                 start(two, "127.77.0.1");
                 heardByNext.awaitMembers("one", "two");
@@ -183,7 +184,7 @@ class GossipNodeTest {
             public void removed(Entry entry) {}
 
             @Override
-            public void members(Map<String, Member> byName) {
+            public void membersChanged(Map<String, Member> byName) {
                 told.countDown();
                 synchronized (lock) {
                     assertThat(byName).containsKey("one");
@@ -194,14 +195,14 @@ class GossipNodeTest {
             start(one, "127.77.0.1");
             told.await();
             one.close();
-            node("one", "127.77.0.1", port, new Heard()).close();
+            node("one", "127.77.0.1", port, new RecordingListener()).close();
         }
     }
 
     private static void start(GossipNode node, String seed) throws IOException {
-        node.keys(keys(1, 2, 3));
+        node.setKeys(keys(1, 2, 3));
         node.join(NETWORK);
-        node.seeds(List.of(InetAddress.getByName(seed)));
+        node.setSeeds(List.of(InetAddress.getByName(seed)));
     }
 
     private static GossipNode node(String name, String address, int port, Listener listener) throws IOException {

@@ -39,18 +39,19 @@ class GossipSimulationTest {
     private record Event(long atMillis, long number, Runnable action) {}
 
     /** All nodes and the network between them. */
-    private static final class World {
+    private static final class SimulatedCluster {
         private final Random random;
         private final PriorityQueue<Event> events =
                 new PriorityQueue<>(Comparator.comparingLong(Event::atMillis).thenComparingLong(Event::number));
-        private final Map<InetSocketAddress, Host> hosts = new TreeMap<>(Comparator.comparing(Object::toString));
+        private final Map<InetSocketAddress, SimulatedNode> hosts =
+                new TreeMap<>(Comparator.comparing(Object::toString));
         private long now = 1_000_000;
         private long number;
         private int names;
         private double loss;
         private boolean cut;
 
-        private World(long seed) {
+        private SimulatedCluster(long seed) {
             random = new Random(seed);
         }
 
@@ -68,10 +69,10 @@ class GossipSimulationTest {
             now = end;
         }
 
-        private Host start(int address, @Nullable String name) {
-            Host host = new Host(this, address, name == null ? "node" + names++ : name);
+        private SimulatedNode start(int address, @Nullable String name) {
+            SimulatedNode host = new SimulatedNode(this, address, name == null ? "node" + names++ : name);
             hosts.put(host.address, host);
-            host.core.seeds(seeds());
+            host.core.setSeeds(seeds());
             host.core.start(now);
             host.wake();
             return host;
@@ -99,19 +100,19 @@ class GossipSimulationTest {
             }
         }
 
-        private List<Host> living() {
+        private List<SimulatedNode> living() {
             return new ArrayList<>(hosts.values());
         }
 
-        private Host any() {
-            List<Host> living = living();
+        private SimulatedNode any() {
+            List<SimulatedNode> living = living();
             return living.get(random.nextInt(living.size()));
         }
 
         /** The entries of a network that its nodes put. */
         private Map<String, String> truth(String network) {
             Map<String, String> truth = new TreeMap<>();
-            for (Host host : hosts.values()) {
+            for (SimulatedNode host : hosts.values()) {
                 if (host.joined.contains(network)) {
                     host.own.forEach((key, value) -> {
                         if (key.startsWith(network)) {
@@ -127,7 +128,7 @@ class GossipSimulationTest {
         private String wrong() {
             Set<String> names = new TreeSet<>();
             hosts.values().forEach(host -> names.add(host.name));
-            for (Host host : hosts.values()) {
+            for (SimulatedNode host : hosts.values()) {
                 if (!host.members.equals(names)) {
                     return host.name + " knows the members " + host.members + " instead of " + names;
                 }
@@ -147,7 +148,7 @@ class GossipSimulationTest {
         private void settle() {
             cut = false;
             loss = 0;
-            living().forEach(host -> host.act(() -> host.core.seeds(seeds())));
+            living().forEach(host -> host.act(() -> host.core.setSeeds(seeds())));
             long start = now;
             while (!wrong().isEmpty() && now - start < SETTLE_MILLIS_MAX) {
                 run(1000);
@@ -157,8 +158,8 @@ class GossipSimulationTest {
     }
 
     /** One node. */
-    private static final class Host implements Listener, Transport {
-        private final World world;
+    private static final class SimulatedNode implements Listener, GossipTransport {
+        private final SimulatedCluster world;
         private final InetSocketAddress address;
         private final String name;
         private final GossipCore core;
@@ -168,9 +169,9 @@ class GossipSimulationTest {
         private final Map<String, String> own = new TreeMap<>();
         private long wakesMillis = Long.MAX_VALUE;
 
-        private Host(World world, int address, String name) {
+        private SimulatedNode(SimulatedCluster world, int address, String name) {
             this.world = world;
-            this.address = World.address(address);
+            this.address = SimulatedCluster.address(address);
             this.name = name;
             this.core = new GossipCore(
                     name, this.address, Gossip.META, this, this, new Random(world.random.nextLong()), world.now);
@@ -181,7 +182,7 @@ class GossipSimulationTest {
         }
 
         private void wake() {
-            long next = core.next();
+            long next = core.nextDeadline();
             if (next < wakesMillis) {
                 wakesMillis = next;
                 world.after(Math.max(0, next - world.now), () -> {
@@ -238,36 +239,36 @@ class GossipSimulationTest {
         }
 
         @Override
-        public void members(Map<String, Member> byName) {
+        public void membersChanged(Map<String, Member> byName) {
             members = new TreeSet<>(byName.keySet());
         }
 
         @Override
-        public void datagram(InetSocketAddress to, byte[] message) {
+        public void sendDatagram(InetSocketAddress to, byte[] message) {
             if (world.random.nextDouble() < world.loss || !world.passes(address, to)) {
                 return;
             }
             world.after(1 + world.random.nextInt(4), () -> {
-                Host host = world.hosts.get(to);
+                SimulatedNode host = world.hosts.get(to);
                 if (host != null) {
-                    host.act(() -> host.core.datagram(address, ByteBuffer.wrap(message)));
+                    host.act(() -> host.core.handleDatagram(address, ByteBuffer.wrap(message)));
                 }
             });
         }
 
         @Override
-        public void stream(
+        public void sendStream(
                 InetSocketAddress to, byte[] message, long timeoutMillis, @Nullable Consumer<ByteBuffer> answer) {
             if (!world.passes(address, to)) {
                 return;
             }
             world.after(2 + world.random.nextInt(8), () -> {
-                Host host = world.hosts.get(to);
+                SimulatedNode host = world.hosts.get(to);
                 if (host == null) {
                     return;
                 }
                 byte[][] reply = {null};
-                host.act(() -> reply[0] = host.core.stream(ByteBuffer.wrap(message)));
+                host.act(() -> reply[0] = host.core.handleStream(ByteBuffer.wrap(message)));
                 if (reply[0] != null && answer != null) {
                     world.after(1 + world.random.nextInt(4), () -> {
                         if (lives()) {
@@ -281,11 +282,11 @@ class GossipSimulationTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void allNodesAgreeAfterTrouble(long seed) {
-        World world = new World(seed);
+    void convergesAfterFaults(long seed) {
+        SimulatedCluster world = new SimulatedCluster(seed);
         int count = 4 + world.random.nextInt(16);
         for (int i = 0; i < count; i++) {
-            Host host = world.start(i, null);
+            SimulatedNode host = world.start(i, null);
             join(world, host);
             world.run(world.random.nextInt(200));
         }
@@ -298,7 +299,7 @@ class GossipSimulationTest {
         }
     }
 
-    private static void join(World world, Host host) {
+    private static void join(SimulatedCluster world, SimulatedNode host) {
         for (String network : NETWORKS) {
             if (world.random.nextInt(3) > 0) {
                 host.join(network);
@@ -307,8 +308,8 @@ class GossipSimulationTest {
         }
     }
 
-    private static void trouble(World world, int count) {
-        Host host = world.any();
+    private static void trouble(SimulatedCluster world, int count) {
+        SimulatedNode host = world.any();
         String network = NETWORKS.get(world.random.nextInt(NETWORKS.size()));
         switch (world.random.nextInt(20)) {
             case 0 -> world.cut = !world.cut;
@@ -320,7 +321,7 @@ class GossipSimulationTest {
             }
             case 3 -> {
                 if (world.hosts.size() > 3) {
-                    host.act(host.core::depart);
+                    host.act(host.core::leaveCluster);
                     world.after(1000, host::die);
                     world.run(1000);
                 }
@@ -328,7 +329,7 @@ class GossipSimulationTest {
             case 4, 5 -> {
                 // A new node, maybe with the address of one that is gone; or one that starts again as who it was.
                 int address = world.random.nextInt(count);
-                Host before = world.hosts.get(World.address(address));
+                SimulatedNode before = world.hosts.get(SimulatedCluster.address(address));
                 String name = before != null && world.random.nextBoolean() ? before.name : null;
                 join(world, world.start(address, name));
             }
@@ -345,8 +346,8 @@ class GossipSimulationTest {
 
     /** Half a second is what a container's peers may miss it. */
     @Test
-    void changesAreEverywhereWithinHalfASecond() {
-        World world = new World(7);
+    void propagatesChangesWithinHalfASecond() {
+        SimulatedCluster world = new SimulatedCluster(7);
         for (int i = 0; i < 60; i++) {
             world.start(i, null).join("net-a");
             world.run(10);
@@ -362,7 +363,7 @@ class GossipSimulationTest {
     /** Among 500 nodes, as bin/network-soak has them, a few miss a piece of news and find that out by checksums. */
     @Test
     void aHundredChangesReachAllNodesInSpiteOfLoss() {
-        World world = new World(11);
+        SimulatedCluster world = new SimulatedCluster(11);
         for (int i = 0; i < Integer.getInteger("skep.soak.nodes", 40); i++) {
             world.start(i, null).join("net-a");
             world.run(10);
@@ -382,14 +383,14 @@ class GossipSimulationTest {
 
     /** Five managers, two of them on one side: each node has a seed that answers, and has never met the other side. */
     @Test
-    void sidesThatBothHaveSeedsMerge() {
-        World world = new World(1);
+    void partitionsWithSeedsMerge() {
+        SimulatedCluster world = new SimulatedCluster(1);
         world.cut = true;
         List<InetSocketAddress> managers =
-                IntStream.range(0, 5).mapToObj(World::address).toList();
+                IntStream.range(0, 5).mapToObj(SimulatedCluster::address).toList();
         for (int i = 0; i < 8; i++) {
-            Host host = world.start(i, null);
-            host.act(() -> host.core.seeds(managers));
+            SimulatedNode host = world.start(i, null);
+            host.act(() -> host.core.setSeeds(managers));
         }
         world.run(120_000);
         assertThat(world.wrong()).isNotEmpty();
@@ -401,14 +402,14 @@ class GossipSimulationTest {
     }
 
     @Test
-    void aNodeThatWasCutOffComesBackWhileAllSeedsAreDown() {
-        World world = new World(1);
+    void partitionedNodeRejoinsWhileSeedsAreDown() {
+        SimulatedCluster world = new SimulatedCluster(1);
         for (int address : List.of(0, 2, 4, 6, 7)) {
             world.start(address, null);
         }
         world.settle();
         world.cut = true;
-        world.living().subList(0, 3).forEach(Host::die);
+        world.living().subList(0, 3).forEach(SimulatedNode::die);
         world.run(300_000);
         assertThat(world.wrong()).isNotEmpty();
 
@@ -421,17 +422,17 @@ class GossipSimulationTest {
     /** The only manager has no seeds, and others do not look for one who is there. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void aNodeWithoutSeedsThatStartsAgainKnowsOthersWithinSeconds(long seed) {
-        World world = new World(seed);
+    void restartedNodeWithoutSeedsFindsPeersWithinSeconds(long seed) {
+        SimulatedCluster world = new SimulatedCluster(seed);
         for (int i = 0; i < 3; i++) {
-            Host host = world.start(i, null);
+            SimulatedNode host = world.start(i, null);
             host.join("net-a");
             host.put("net-a", host.name, "v");
         }
         world.settle();
-        Host before = world.living().getFirst();
+        SimulatedNode before = world.living().getFirst();
         before.die();
-        Host again = new Host(world, 0, before.name);
+        SimulatedNode again = new SimulatedNode(world, 0, before.name);
         world.hosts.put(again.address, again);
         again.core.start(world.now);
         again.wake();
@@ -444,11 +445,11 @@ class GossipSimulationTest {
     /** A short cut loses news though nobody is missed; after a longer one some have given others up, or all have. */
     @ParameterizedTest
     @ValueSource(ints = {2, 4, 6, 9, 15, 25, 60, 600})
-    void whatChangedBehindACutIsKnownWithinSecondsOfItsEnd(int cutSeconds) {
+    void convergesWithinSecondsAfterPartitionHeals(int cutSeconds) {
         for (int seed = 0; seed < 10; seed++) {
-            World world = new World(seed);
+            SimulatedCluster world = new SimulatedCluster(seed);
             for (int i = 0; i < 3 + seed % 4; i++) {
-                Host host = world.start(i, null);
+                SimulatedNode host = world.start(i, null);
                 host.join("net-a");
                 host.put("net-a", host.name, "v");
             }
@@ -456,7 +457,7 @@ class GossipSimulationTest {
             world.run(70_000);
 
             world.cut = true;
-            for (Host host : world.living()) {
+            for (SimulatedNode host : world.living()) {
                 host.remove("net-a/" + host.name);
                 host.put("net-a", host.name + "-new", "v");
                 host.join("net-b");

@@ -17,7 +17,7 @@ import net.jqwik.api.Tag;
 @Tag("parser")
 class LzwTest {
     @Example
-    void textsAsEnginesPackThem() {
+    void decompressesDockerEngineOutput() {
         assertThat(unpack("000302", 0)).isEmpty();
         assertThat(unpack("00c3081c483020", 10)).asString().isEqualTo("aaaaaaaaaa");
         assertThat(unpack("00d19461c3e60d0881040d222c787060c180", 23))
@@ -27,50 +27,50 @@ class LzwTest {
 
     /** The text is so long that the table is full and starts anew many times. */
     @Example
-    void fullTablesStartAnew() {
+    void resetsFullCodeTable() {
         byte[] text = new byte[100_000];
         int x = 1;
         for (int i = 0; i < text.length; i++) {
             x = x * 1664525 + 1013904223;
             text[i] = (byte) (x >>> 24);
         }
-        byte[] packed = pack(text);
+        byte[] packed = compress(text);
         CRC32 checksum = new CRC32();
         checksum.update(packed);
         assertThat(packed).hasSize(136_852);
         assertThat(checksum.getValue()).isEqualTo(0xeaa93934L);
-        assertThat(Lzw.unpack(ByteBuffer.wrap(packed), text.length)).isEqualTo(text);
+        assertThat(Lzw.decompress(ByteBuffer.wrap(packed), text.length)).isEqualTo(text);
     }
 
     @Example
-    void aBombIsRefused() {
-        byte[] packed = pack(new byte[1 << 20]);
+    void rejectsDecompressionBomb() {
+        byte[] packed = compress(new byte[1 << 20]);
         assertThat(packed).hasSizeLessThan(4000);
-        assertThatThrownBy(() -> Lzw.unpack(ByteBuffer.wrap(packed), 1 << 16))
+        assertThatThrownBy(() -> Lzw.decompress(ByteBuffer.wrap(packed), 1 << 16))
                 .isInstanceOf(MalformedMessageException.class)
                 .hasMessageContaining("larger than 65536 bytes");
     }
 
     @Property(tries = 3000, seed = "3")
-    void anyBytesAreUnpackedOrRefused(@ForAll byte[] packed) {
+    void decompressesOrRejectsArbitraryBytes(@ForAll byte[] packed) {
         try {
-            assertThat(Lzw.unpack(ByteBuffer.wrap(packed), 1000)).hasSizeLessThanOrEqualTo(1000);
+            assertThat(Lzw.decompress(ByteBuffer.wrap(packed), 1000)).hasSizeLessThanOrEqualTo(1000);
         } catch (MalformedMessageException e) {
             assertThat(e).hasMessageFindingMatch("^(LZW data|decompressed message) ");
         }
     }
 
     @Property(tries = 500, seed = "4")
-    void whatIsPackedComesBack(@ForAll byte[] text) {
-        assertThat(Lzw.unpack(ByteBuffer.wrap(pack(text)), text.length)).isEqualTo(text);
+    void roundTrips(@ForAll byte[] text) {
+        assertThat(Lzw.decompress(ByteBuffer.wrap(compress(text)), text.length)).isEqualTo(text);
     }
 
     private static byte[] unpack(String hex, int bytesMax) {
-        return Lzw.unpack(ByteBuffer.wrap(HexFormat.of().parseHex(hex)), bytesMax);
+        return Lzw.decompress(ByteBuffer.wrap(HexFormat.of().parseHex(hex)), bytesMax);
     }
 
     /** Packs as engines do. */
-    static byte[] pack(byte[] text) {
+    static byte[] compress(byte[] text) {
         Codes out = new Codes();
         Map<Integer, Integer> known = new HashMap<>();
         out.write(256);

@@ -1,10 +1,10 @@
 package io.skep.image;
 
 import io.skep.containerd.Lease;
+import io.skep.image.distribution.Repository;
+import io.skep.image.oci.ArtifactManifest;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageDocument;
-import io.skep.image.oci.RegistryDocument;
-import io.skep.image.oci.Repository;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,7 @@ final class Attestations {
     private Attestations() {}
 
     /** Whether an entry of an index is an attestation. */
-    static boolean is(ContentDescriptor entry) {
+    static boolean isAttestation(ContentDescriptor entry) {
         return "attestation-manifest".equals(entry.annotations().get("vnd.docker.reference.type"));
     }
 
@@ -31,7 +31,8 @@ final class Attestations {
 
     /** Returns the blobs of an attestation, its configuration first, if it is stored completely. */
     static Optional<List<ContentDescriptor>> blobs(ImageStore store, ContentDescriptor entry) {
-        Optional<Repository.Document> manifest = store.stored(new Repository.Head(entry.mediaType(), entry.digest()));
+        Optional<Repository.RawManifest> manifest =
+                store.storedManifest(new Repository.Head(entry.mediaType(), entry.digest()));
         if (manifest.isEmpty()) {
             return Optional.empty();
         }
@@ -45,22 +46,22 @@ final class Attestations {
         }
     }
 
-    static List<ContentDescriptor> blobs(Repository.Document manifest) throws IOException {
-        return RegistryDocument.parse("", manifest.bytes().toByteArray()).blobs();
+    static List<ContentDescriptor> blobs(Repository.RawManifest manifest) throws IOException {
+        return ArtifactManifest.parse("", manifest.bytes().toByteArray()).blobs();
     }
 
     /** Stores the manifest of an attestation whose blobs are stored. */
-    static void store(ImageStore store, Repository.Document manifest, Lease lease)
+    static void store(ImageStore store, Repository.RawManifest manifest, Lease lease)
             throws IOException, InterruptedException {
         store.store(
                 manifest.descriptor(),
                 manifest.bytes().toByteArray(),
-                ImageStore.references(blobs(manifest), _ -> true),
+                ImageStore.gcLabels(blobs(manifest), _ -> true),
                 lease);
     }
 
     /** Returns what is stored below an index beside its images: attestations, their blobs, and nested indexes. */
-    static List<ContentDescriptor> below(ImageStore store, ContentDescriptor target) {
+    static List<ContentDescriptor> storedBlobs(ImageStore store, ContentDescriptor target) {
         List<ContentDescriptor> found = new ArrayList<>();
         collect(store, target, 0, found);
         return found;
@@ -74,7 +75,7 @@ final class Attestations {
             found.add(content);
         }
         for (ContentDescriptor entry : index.manifests()) {
-            if (is(entry)) {
+            if (isAttestation(entry)) {
                 blobs(store, entry).ifPresent(blobs -> {
                     found.add(entry);
                     found.addAll(blobs);

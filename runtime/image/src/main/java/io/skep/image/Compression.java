@@ -22,20 +22,20 @@ public enum Compression {
     /** What the strongest level of xz needs is 65 MB. */
     private static final int XZ_MEMORY_KILOBYTES = 80 << 10;
 
-    static Compression of(byte[] beginning) {
-        if (begins(beginning, 0x1f, 0x8b)) {
+    static Compression detect(byte[] beginning) {
+        if (startsWith(beginning, 0x1f, 0x8b)) {
             return GZIP;
         }
-        if (begins(beginning, 0x28, 0xb5, 0x2f, 0xfd)) {
+        if (startsWith(beginning, 0x28, 0xb5, 0x2f, 0xfd)) {
             return ZSTD;
         }
-        if (begins(beginning, 'B', 'Z', 'h')) {
+        if (startsWith(beginning, 'B', 'Z', 'h')) {
             return BZIP2;
         }
-        return begins(beginning, 0xfd, '7', 'z', 'X', 'Z', 0) ? XZ : NONE;
+        return startsWith(beginning, 0xfd, '7', 'z', 'X', 'Z', 0) ? XZ : NONE;
     }
 
-    private static boolean begins(byte[] bytes, int... wanted) {
+    private static boolean startsWith(byte[] bytes, int... wanted) {
         if (bytes.length < wanted.length) {
             return false;
         }
@@ -48,12 +48,12 @@ public enum Compression {
     }
 
     /** Returns the bytes without compression. */
-    public static InputStream unpack(InputStream in) throws IOException {
+    public static InputStream decompress(InputStream in) throws IOException {
         BufferedInputStream buffered = new BufferedInputStream(in, BUFFER_BYTES);
         buffered.mark(MAGIC_BYTES);
         byte[] beginning = buffered.readNBytes(MAGIC_BYTES);
         buffered.reset();
-        return switch (of(beginning)) {
+        return switch (detect(beginning)) {
             case NONE -> buffered;
             case GZIP -> new GZIPInputStream(buffered, BUFFER_BYTES);
             case ZSTD -> new ZstdInputStream(buffered);

@@ -2,19 +2,19 @@ package io.skep.image;
 
 import io.skep.common.EngineException;
 import io.skep.common.MediaTypes;
-import io.skep.containerd.Contents;
-import io.skep.containerd.Layers;
+import io.skep.containerd.ContentStore;
+import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
-import io.skep.image.ImageStore.Found;
-import io.skep.image.ImageStore.Named;
+import io.skep.image.ImageStore.NameRecord;
+import io.skep.image.ImageStore.ResolvedImage;
 import io.skep.image.ImageStore.Variant;
+import io.skep.image.distribution.Repository;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageConfig;
 import io.skep.image.oci.ImageDocument;
-import io.skep.image.oci.Json;
-import io.skep.image.oci.Platform;
+import io.skep.image.oci.OciJson;
+import io.skep.image.oci.OciPlatform;
 import io.skep.image.oci.Reference;
-import io.skep.image.oci.Repository;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,11 +45,11 @@ import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
  * <p>No path in an archive is ever used as a file system path. Each file is streamed into the content store under a
  * lease and addressed by its digest; references are resolved only after the whole archive has been read. Unreferenced
  * blobs are collected when the lease ends. Small files that may be metadata are kept in memory, up to
- * {@link #LISTS_BYTES_MAX} in total.
+ * {@link #METADATA_BYTES_MAX} in total.
  */
 final class ImageArchives {
     private static final int SMALL_BYTES_MAX = ImageConfig.BYTES_MAX;
-    private static final int LISTS_BYTES_MAX = 16 << 20;
+    private static final int METADATA_BYTES_MAX = 16 << 20;
     private static final int FILES_MAX = 20_000;
     private static final int LINKS_MAX = 8;
     private static final int INDEX_DEPTH_MAX = 3;
@@ -72,11 +72,11 @@ final class ImageArchives {
      *
      * @param names the names to record in the archive
      */
-    record Chosen(Found found, List<Reference> names, ContentDescriptor target, List<Variant> variants) {}
+    record Selection(ResolvedImage found, List<Reference> names, ContentDescriptor target, List<Variant> variants) {}
 
     /** Finds what is to be written; a repository without tag stands for all its tags. */
-    List<Chosen> choose(List<String> names, List<String> platforms) {
-        Map<String, Chosen> byTarget = new LinkedHashMap<>();
+    List<Selection> select(List<String> names, List<String> platforms) {
+        Map<String, Selection> byTarget = new LinkedHashMap<>();
         for (String name : names) {
             List<Reference> all = expand(name);
             if (all.isEmpty()) {
@@ -104,60 +104,64 @@ final class ImageArchives {
         }
         return store.names().stream()
                 .filter(each -> !each.isDangling())
-                .map(Named::reference)
+                .map(NameRecord::reference)
                 .filter(each -> !each.tag().isEmpty() && each.repository().equals(reference.repository()))
                 .toList();
     }
 
     private void add(
-            Map<String, Chosen> byTarget, Found found, Optional<Reference> name, String asked, List<String> platforms) {
+            Map<String, Selection> byTarget,
+            ResolvedImage found,
+            Optional<Reference> name,
+            String requestedName,
+            List<String> platforms) {
         Set<Variant> variants = new LinkedHashSet<>();
         if (platforms.isEmpty()) {
             variants.addAll(found.variants());
         }
         for (String platform : platforms) {
-            variants.add(ImageStore.forPlatform(found, asked, platform));
+            variants.add(ImageStore.forPlatform(found, requestedName, platform));
         }
         // One of several is written as itself: an index that promises more than is there would be refused elsewhere.
-        ContentDescriptor target = isWhole(found, variants.size(), platforms.isEmpty())
+        ContentDescriptor target = keepsIndex(found, variants.size(), platforms.isEmpty())
                 ? found.target()
                 : variants.iterator().next().manifest();
-        Chosen before = byTarget.get(target.digest());
+        Selection before = byTarget.get(target.digest());
         List<Reference> names = new ArrayList<>(before == null ? List.of() : before.names());
         name.filter(each -> !names.contains(each)).ifPresent(names::add);
-        byTarget.put(target.digest(), new Chosen(found, names, target, List.copyOf(variants)));
+        byTarget.put(target.digest(), new Selection(found, names, target, List.copyOf(variants)));
     }
 
-    private boolean isWhole(Found found, int chosen, boolean everyPlatform) {
+    private boolean keepsIndex(ResolvedImage found, int chosen, boolean everyPlatform) {
         if (store.document(found.target()).orElse(null) instanceof ImageDocument.Index index) {
             long images = index.manifests().stream()
-                    .filter(each -> !Attestations.is(each))
+                    .filter(each -> !Attestations.isAttestation(each))
                     .count();
             // Only the index connects an attestation with its image.
             return chosen > 1
                     || images == 1
                     || (everyPlatform
-                            && !Attestations.below(store, found.target()).isEmpty());
+                            && !Attestations.storedBlobs(store, found.target()).isEmpty());
         }
         return found.target().digest().equals(found.variant().manifest().digest());
     }
 
     /** Writes an archive. */
-    void save(List<Chosen> images, OutputStream out) throws IOException {
-        ImageLayout layout = new ImageLayout(store.contents(), out);
-        for (Chosen image : images) {
+    void save(List<Selection> images, OutputStream out) throws IOException {
+        OciLayoutWriter layout = new OciLayoutWriter(store.contents(), out);
+        for (Selection image : images) {
             if (store.document(image.target()).orElse(null) instanceof ImageDocument.Index) {
-                layout.content(image.target());
-                for (ContentDescriptor each : Attestations.below(store, image.target())) {
-                    layout.content(each);
+                layout.writeBlob(image.target());
+                for (ContentDescriptor each : Attestations.storedBlobs(store, image.target())) {
+                    layout.writeBlob(each);
                 }
             }
             for (Variant variant : image.variants()) {
-                layout.image(variant.manifest(), variant.document(), image.names());
+                layout.writeImage(variant.manifest(), variant.document(), image.names());
             }
-            layout.entry(image.target(), image.names());
+            layout.addIndexEntry(image.target(), image.names());
         }
-        layout.end(true);
+        layout.finish(true);
     }
 
     /**
@@ -171,29 +175,29 @@ final class ImageArchives {
         if (variants.isEmpty()) {
             throw new IOException("image " + target.digest() + " no longer exists");
         }
-        ImageLayout layout = new ImageLayout(store.contents(), out);
-        layout.content(target);
-        for (ContentDescriptor each : Attestations.below(store, target)) {
-            layout.content(each);
+        OciLayoutWriter layout = new OciLayoutWriter(store.contents(), out);
+        layout.writeBlob(target);
+        for (ContentDescriptor each : Attestations.storedBlobs(store, target)) {
+            layout.writeBlob(each);
         }
         for (Variant each : variants) {
-            layout.image(each.manifest(), each.document(), names);
+            layout.writeImage(each.manifest(), each.document(), names);
         }
-        layout.entry(target, names);
-        layout.end(lists);
+        layout.addIndexEntry(target, names);
+        layout.finish(lists);
     }
 
     /** The files and links read from an archive. */
-    private static final class Content {
-        final Map<String, Contents.Stored> files = new HashMap<>();
+    private static final class ArchiveEntries {
+        final Map<String, ContentStore.StoredBlob> files = new HashMap<>();
         final Map<String, String> links = new HashMap<>();
         final Map<String, byte[]> small = new HashMap<>();
 
         /** Returns what a path stands for, through links. */
-        Optional<Contents.Stored> at(String path) {
+        Optional<ContentStore.StoredBlob> resolve(String path) {
             String at = path;
             for (int i = 0; i < LINKS_MAX; i++) {
-                Contents.Stored file = files.get(at);
+                ContentStore.StoredBlob file = files.get(at);
                 if (file != null) {
                     return Optional.of(file);
                 }
@@ -206,7 +210,7 @@ final class ImageArchives {
             return Optional.empty();
         }
 
-        byte[] list(String path) throws IOException {
+        byte[] metadataFile(String path) throws IOException {
             byte[] bytes = small.get(path);
             if (bytes == null) {
                 throw new IOException(path + " not found in archive");
@@ -223,8 +227,8 @@ final class ImageArchives {
     List<String> load(InputStream in, List<String> platforms, Consumer<ImageProgress> progress)
             throws InterruptedException {
         Lease lease = store.lease("load " + UUID.randomUUID());
-        try (InputStream unpacked = Compression.unpack(in)) {
-            Content content = read(unpacked, lease);
+        try (InputStream unpacked = Compression.decompress(in)) {
+            ArchiveEntries content = read(unpacked, lease);
             List<String> loaded = content.small.containsKey("index.json")
                     ? loadLayout(content, platforms, lease, progress)
                     : loadLegacy(content, lease, progress);
@@ -235,12 +239,12 @@ final class ImageArchives {
         } catch (IOException e) {
             throw EngineException.invalid("failed to load archive: " + e.getMessage());
         } finally {
-            lease.end(false);
+            lease.release(false);
         }
     }
 
-    private Content read(InputStream in, Lease lease) throws IOException, InterruptedException {
-        Content content = new Content();
+    private ArchiveEntries read(InputStream in, Lease lease) throws IOException, InterruptedException {
+        ArchiveEntries content = new ArchiveEntries();
         long listBytes = 0;
         TarArchiveInputStream tar = new TarArchiveInputStream(in, StandardCharsets.UTF_8.name());
         TarArchiveEntry entry;
@@ -250,7 +254,7 @@ final class ImageArchives {
                 throw new IOException("too many files: the limit is " + FILES_MAX);
             }
             if (entry.isSymbolicLink() || entry.isLink()) {
-                String target = entry.isLink() ? entry.getLinkName() : sibling(name, entry.getLinkName());
+                String target = entry.isLink() ? entry.getLinkName() : resolveLink(name, entry.getLinkName());
                 content.links.put(name, clean(target));
                 continue;
             }
@@ -263,8 +267,8 @@ final class ImageArchives {
             boolean list = entry.getSize() <= SMALL_BYTES_MAX && (name.endsWith(".json") || name.equals("oci-layout"));
             if (list && name.indexOf('/') < 0) {
                 listBytes += entry.getSize();
-                if (listBytes > LISTS_BYTES_MAX) {
-                    throw new IOException("metadata files are larger than " + LISTS_BYTES_MAX + " bytes");
+                if (listBytes > METADATA_BYTES_MAX) {
+                    throw new IOException("metadata files are larger than " + METADATA_BYTES_MAX + " bytes");
                 }
                 byte[] bytes = tar.readNBytes((int) entry.getSize());
                 content.small.put(name, bytes);
@@ -274,12 +278,12 @@ final class ImageArchives {
                                 .write("skep-load-" + UUID.randomUUID(), new ByteArrayInputStream(bytes), lease));
                 continue;
             }
-            Contents.Stored stored = store.contents().write("skep-load-" + UUID.randomUUID(), tar, lease);
+            ContentStore.StoredBlob stored = store.contents().write("skep-load-" + UUID.randomUUID(), tar, lease);
             if (stored.size() != entry.getSize()) {
                 throw new IOException("unexpected EOF in file " + name);
             }
-            if (name.startsWith(ImageLayout.BLOBS)
-                    && !stored.digest().equals(SHA256 + name.substring(ImageLayout.BLOBS.length()))) {
+            if (name.startsWith(OciLayoutWriter.BLOBS)
+                    && !stored.digest().equals(SHA256 + name.substring(OciLayoutWriter.BLOBS.length()))) {
                 throw new IOException("digest mismatch for file " + name + ": got " + stored.digest());
             }
             content.files.put(name, stored);
@@ -304,7 +308,7 @@ final class ImageArchives {
     }
 
     /** Returns where a link in the folder of a file leads. */
-    private static String sibling(String name, String target) {
+    private static String resolveLink(String name, String target) {
         List<String> parts = new ArrayList<>(List.of(name.split("/", -1)));
         parts.removeLast();
         for (String part : target.split("/", -1)) {
@@ -320,21 +324,21 @@ final class ImageArchives {
     }
 
     private List<String> loadLayout(
-            Content content, List<String> platforms, Lease lease, Consumer<ImageProgress> progress)
+            ArchiveEntries content, List<String> platforms, Lease lease, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
-        if (!(ImageDocument.parse(MediaTypes.OCI_INDEX, content.list("index.json"))
+        if (!(ImageDocument.parse(MediaTypes.OCI_INDEX, content.metadataFile("index.json"))
                 instanceof ImageDocument.Index index)) {
             throw new IOException("invalid index.json: expected an image index");
         }
-        List<Platform> wanted = platforms.stream().map(ImageStore::platform).toList();
+        List<OciPlatform> wanted = platforms.stream().map(ImageStore::platform).toList();
         List<String> loaded = new ArrayList<>();
         for (ContentDescriptor image : index.manifests()) {
-            if (Attestations.is(image) || image.annotations().containsKey(REFERRER_ANNOTATION)) {
+            if (Attestations.isAttestation(image) || image.annotations().containsKey(REFERRER_ANNOTATION)) {
                 continue;
             }
             ContentDescriptor target = new ContentDescriptor(image.mediaType(), image.digest(), image.size());
             List<ContentDescriptor> configurations = new ArrayList<>();
-            take(target, wanted, 0, lease, configurations);
+            ingest(target, wanted, 0, lease, configurations);
             if (configurations.isEmpty()) {
                 throw new IOException(
                         wanted.isEmpty()
@@ -352,14 +356,14 @@ final class ImageArchives {
      * @param configurations gets those of the images that were taken
      * @return whether it was taken
      */
-    private boolean take(
+    private boolean ingest(
             ContentDescriptor target,
-            List<Platform> wanted,
+            List<OciPlatform> wanted,
             int depth,
             Lease lease,
             List<ContentDescriptor> configurations)
             throws IOException, InterruptedException {
-        if (depth > INDEX_DEPTH_MAX || !isThere(target, lease)) {
+        if (depth > INDEX_DEPTH_MAX || !retainIfPresent(target, lease)) {
             return false;
         }
         byte[] bytes = store.contents().read(target.digest(), ImageDocument.BYTES_MAX);
@@ -368,20 +372,20 @@ final class ImageArchives {
         switch (document) {
             case ImageDocument.Index index -> {
                 for (ContentDescriptor each : index.manifests()) {
-                    if (!Attestations.is(each) && take(each, wanted, depth + 1, lease, configurations)) {
+                    if (!Attestations.isAttestation(each) && ingest(each, wanted, depth + 1, lease, configurations)) {
                         taken.add(each.digest());
                     }
                 }
                 for (ContentDescriptor each : index.manifests()) {
-                    if (Attestations.is(each)
+                    if (Attestations.isAttestation(each)
                             && (wanted.isEmpty() || taken.contains(Attestations.subject(each)))
-                            && takeAttestation(each, lease)) {
+                            && ingestAttestation(each, lease)) {
                         taken.add(each.digest());
                     }
                 }
             }
             case ImageDocument.Manifest manifest -> {
-                if (!take(manifest, wanted, lease)) {
+                if (!ingest(manifest, wanted, lease)) {
                     return false;
                 }
                 configurations.add(manifest.config());
@@ -390,15 +394,13 @@ final class ImageArchives {
         }
         // A manifest that was left out must not be kept: its layers are not.
         store.store(
-                target,
-                bytes,
-                ImageStore.references(document.children(), each -> taken.contains(each.digest())),
-                lease);
+                target, bytes, ImageStore.gcLabels(document.children(), each -> taken.contains(each.digest())), lease);
         return true;
     }
 
-    private boolean takeAttestation(ContentDescriptor entry, Lease lease) throws IOException, InterruptedException {
-        Optional<Repository.Document> manifest = store.stored(new Repository.Head(entry.mediaType(), entry.digest()));
+    private boolean ingestAttestation(ContentDescriptor entry, Lease lease) throws IOException, InterruptedException {
+        Optional<Repository.RawManifest> manifest =
+                store.storedManifest(new Repository.Head(entry.mediaType(), entry.digest()));
         if (manifest.isEmpty() || Attestations.blobs(store, entry).isEmpty()) {
             return false;
         }
@@ -406,21 +408,21 @@ final class ImageArchives {
         return true;
     }
 
-    private boolean isThere(ContentDescriptor content, Lease lease) {
-        lease.keep(content.digest());
+    private boolean retainIfPresent(ContentDescriptor content, Lease lease) {
+        lease.addContent(content.digest());
         return store.contents().has(content.digest());
     }
 
-    private boolean take(ImageDocument.Manifest manifest, List<Platform> wanted, Lease lease) throws IOException {
+    private boolean ingest(ImageDocument.Manifest manifest, List<OciPlatform> wanted, Lease lease) throws IOException {
         for (ContentDescriptor child : manifest.children()) {
-            if (!isThere(child, lease)) {
+            if (!retainIfPresent(child, lease)) {
                 throw new IOException("manifest references missing blob " + child.digest());
             }
         }
         ImageConfig config =
                 ImageConfig.parse(store.contents().read(manifest.config().digest(), ImageConfig.BYTES_MAX));
         if (!wanted.isEmpty()
-                && wanted.stream().allMatch(each -> each.distance(config.platform(), false) == Platform.UNUSABLE)) {
+                && wanted.stream().allMatch(each -> each.distance(config.platform(), false) == OciPlatform.UNUSABLE)) {
             return false;
         }
         unpackLoaded(manifest, config, lease);
@@ -429,37 +431,38 @@ final class ImageArchives {
 
     /** Loading an image again is what users try when it is broken, so layers that exist are checked again. */
     private void unpackLoaded(ImageDocument.Manifest manifest, ImageConfig config, Lease lease) throws IOException {
-        store.layers().distrust(config.diffIds());
+        store.layers().invalidateVerification(config.diffIds());
         unpack(manifest, config, lease);
     }
 
     private void unpack(ImageDocument.Manifest manifest, ImageConfig config, Lease lease) throws IOException {
-        Layers layers = store.layers();
+        LayerStore layers = store.layers();
 
         layers.unpack(manifest.layers().stream().map(ImageStore::descriptor).toList(), config.diffIds(), lease);
-        store.referToSnapshot(manifest.config(), config);
+        store.referenceSnapshot(manifest.config(), config);
     }
 
     private static List<Reference> names(
-            Content content, ContentDescriptor image, List<ContentDescriptor> configurations) throws IOException {
-        String name = image.annotations().getOrDefault(ImageLayout.NAME_ANNOTATION, "");
+            ArchiveEntries content, ContentDescriptor image, List<ContentDescriptor> configurations)
+            throws IOException {
+        String name = image.annotations().getOrDefault(OciLayoutWriter.NAME_ANNOTATION, "");
         if (name.isEmpty()) {
-            String tag = image.annotations().getOrDefault(ImageLayout.TAG_ANNOTATION, "");
+            String tag = image.annotations().getOrDefault(OciLayoutWriter.TAG_ANNOTATION, "");
             // A bare tag names nothing; a whole name, as some tools write there, does.
             name = tag.contains("/") || tag.contains(":") ? tag : "";
         }
         if (!name.isEmpty()) {
-            return List.of(parsed(name));
+            return List.of(parseReference(name));
         }
         List<Reference> names = new ArrayList<>();
         byte[] legacy = content.small.get("manifest.json");
         if (legacy != null) {
-            for (Json entry : Json.parseArray(legacy)) {
-                String config = entry.text("Config");
+            for (OciJson entry : OciJson.parseArray(legacy)) {
+                String config = entry.string("Config");
                 if (configurations.stream()
-                        .anyMatch(each -> ImageLayout.path(each.digest()).equals(config))) {
-                    for (String tag : entry.texts("RepoTags")) {
-                        names.add(parsed(tag));
+                        .anyMatch(each -> OciLayoutWriter.path(each.digest()).equals(config))) {
+                    for (String tag : entry.strings("RepoTags")) {
+                        names.add(parseReference(tag));
                     }
                 }
             }
@@ -467,7 +470,7 @@ final class ImageArchives {
         return names;
     }
 
-    private static Reference parsed(String name) throws IOException {
+    private static Reference parseReference(String name) throws IOException {
         try {
             return Reference.parse(name).orLatest();
         } catch (IllegalArgumentException e) {
@@ -499,13 +502,13 @@ final class ImageArchives {
     }
 
     /** Takes in what Docker wrote before it knew the OCI layout. */
-    private List<String> loadLegacy(Content content, Lease lease, Consumer<ImageProgress> progress)
+    private List<String> loadLegacy(ArchiveEntries content, Lease lease, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
         List<String> loaded = new ArrayList<>();
-        for (Json entry : Json.parseArray(content.list("manifest.json"))) {
-            Contents.Stored configuration = required(content, entry.text("Config"));
+        for (OciJson entry : OciJson.parseArray(content.metadataFile("manifest.json"))) {
+            ContentStore.StoredBlob configuration = required(content, entry.string("Config"));
             List<ContentDescriptor> layers = new ArrayList<>();
-            for (String path : entry.texts("Layers")) {
+            for (String path : entry.strings("Layers")) {
                 layers.add(layer(required(content, path)));
             }
             ImageDocument.Manifest manifest = new ImageDocument.Manifest(
@@ -514,21 +517,22 @@ final class ImageArchives {
                     ImageConfig.parse(store.contents().read(configuration.digest(), ImageConfig.BYTES_MAX));
             unpackLoaded(manifest, config, lease);
             List<Reference> names = new ArrayList<>();
-            for (String tag : entry.texts("RepoTags")) {
-                names.add(parsed(tag));
+            for (String tag : entry.strings("RepoTags")) {
+                names.add(parseReference(tag));
             }
             loaded.addAll(name(write(manifest, Map.of(), lease), List.of(manifest.config()), names, progress));
         }
         return loaded;
     }
 
-    private static Contents.Stored required(Content content, String path) throws IOException {
-        return content.at(clean(path))
+    private static ContentStore.StoredBlob required(ArchiveEntries content, String path) throws IOException {
+        return content.resolve(clean(path))
                 .orElseThrow(() -> new IOException("manifest.json references missing file " + path));
     }
 
-    private ContentDescriptor layer(Contents.Stored stored) throws IOException {
-        Compression compression = Compression.of(store.contents().begin(stored.digest(), Compression.MAGIC_BYTES));
+    private ContentDescriptor layer(ContentStore.StoredBlob stored) throws IOException {
+        Compression compression =
+                Compression.detect(store.contents().readPrefix(stored.digest(), Compression.MAGIC_BYTES));
         String suffix = switch (compression) {
             case GZIP -> "+gzip";
             case ZSTD -> "+zstd";
@@ -553,12 +557,12 @@ final class ImageArchives {
      *
      * @param name or none for a dangling image
      */
-    String keep(NewImage image, Optional<Reference> name, Lease lease) throws IOException, InterruptedException {
+    String create(NewImage image, Optional<Reference> name, Lease lease) throws IOException, InterruptedException {
         ImageDocument.Manifest manifest = image.manifest();
         ContentDescriptor target = ContentDescriptor.of(MediaTypes.OCI_MANIFEST, manifest.bytes(image.annotations()));
         String kept = name.map(Reference::canonical).orElse(ImageStore.DANGLING + target.digest());
-        if (!store.renew(kept, target)) {
-            byte[] configuration = Json.write(image.configuration());
+        if (!store.touchIfUnchanged(kept, target)) {
+            byte[] configuration = OciJson.write(image.configuration());
             store.store(manifest.config(), configuration, Map.of(), lease);
             unpack(manifest, ImageConfig.parse(configuration), lease);
             store.name(kept, write(manifest, image.annotations(), lease));
@@ -569,11 +573,11 @@ final class ImageArchives {
     /** Makes an image of an archive of files; returns its id. */
     String importFiles(InputStream in, Optional<Reference> name, String platform, List<String> changes, String message)
             throws InterruptedException {
-        Platform runsOn = platform.isEmpty() ? Platform.host() : ImageStore.platform(platform);
+        OciPlatform runsOn = platform.isEmpty() ? OciPlatform.host() : ImageStore.platform(platform);
         Map<String, Object> config = ImageChanges.apply(changes);
         Lease lease = store.lease("import " + UUID.randomUUID());
-        try (InputStream unpacked = Compression.unpack(in)) {
-            Contents.Stored files = store.contents().write("skep-import-" + UUID.randomUUID(), unpacked, lease);
+        try (InputStream unpacked = Compression.decompress(in)) {
+            ContentStore.StoredBlob files = store.contents().write("skep-import-" + UUID.randomUUID(), unpacked, lease);
             String created = clock.instant().toString();
             Map<String, Object> history = new LinkedHashMap<>();
             history.put("created", created);
@@ -589,7 +593,7 @@ final class ImageArchives {
             document.put("rootfs", Map.of("type", "layers", "diff_ids", List.of(files.digest())));
             document.put("history", List.of(history));
             document.put("comment", history.get("comment"));
-            return keep(
+            return create(
                     new NewImage(
                             document,
                             List.of(new ContentDescriptor(MediaTypes.OCI_LAYER, files.digest(), files.size()))),
@@ -598,7 +602,7 @@ final class ImageArchives {
         } catch (IOException e) {
             throw EngineException.invalid("failed to import archive: " + e.getMessage());
         } finally {
-            lease.end(false);
+            lease.release(false);
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.skep.image;
 
 import io.skep.common.EngineException;
-import io.skep.image.oci.Json;
+import io.skep.image.oci.OciJson;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -112,8 +112,8 @@ final class ImageChanges {
 
     private static List<String> list(String rest) {
         try {
-            return Json.parse(("{\"list\":" + rest + "}").getBytes(StandardCharsets.UTF_8))
-                    .texts("list");
+            return OciJson.parse(("{\"list\":" + rest + "}").getBytes(StandardCharsets.UTF_8))
+                    .strings("list");
         } catch (IOException e) {
             throw EngineException.invalid("invalid argument \"" + rest + "\": expected a JSON array of strings");
         }

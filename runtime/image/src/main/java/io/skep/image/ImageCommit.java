@@ -1,9 +1,9 @@
 package io.skep.image;
 
 import io.skep.common.EngineException;
-import io.skep.common.Environment;
+import io.skep.common.EnvironmentVariables;
 import io.skep.common.MediaTypes;
-import io.skep.containerd.Layers;
+import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
@@ -28,7 +28,7 @@ final class ImageCommit {
      * @param name the name of the new image, if any
      * @param changes Dockerfile instructions to apply
      */
-    record Wish(Optional<Reference> name, Config config, String author, String comment, List<String> changes) {}
+    record Options(Optional<Reference> name, Config config, String author, String comment, List<String> changes) {}
 
     private final ImageStore store;
     private final ImageArchives archives;
@@ -39,12 +39,12 @@ final class ImageCommit {
     }
 
     /** Makes the image and returns its id; nothing in the container should write meanwhile. */
-    String of(ContainerRecord container, Wish wish, String created) throws InterruptedException {
-        Map<String, Object> config = config(wish.config(), ImageChanges.apply(wish.changes()));
+    String commit(ContainerRecord container, Options options, String created) throws InterruptedException {
+        Map<String, Object> config = config(options.config(), ImageChanges.apply(options.changes()));
         Variant base = store.find(container.getImageId()).variant();
         Lease lease = store.lease("commit " + UUID.randomUUID());
         try {
-            Layers.Change change = store.layers().change(container.getId(), lease.interceptor());
+            LayerStore.Diff change = store.layers().diff(container.getId(), lease.interceptor());
             List<String> diffIds = new ArrayList<>(base.config().diffIds());
             diffIds.add(change.diffId());
             List<ContentDescriptor> layers = new ArrayList<>(base.document().layers());
@@ -53,24 +53,24 @@ final class ImageCommit {
             base.config().history().forEach(each -> history.add(step(each)));
             List<String> command = new ArrayList<>(container.getConfig().getEntrypointList());
             command.addAll(container.getConfig().getCmdList());
-            history.add(step(
-                    new ImageConfig.History(created, String.join(" ", command), wish.author(), wish.comment(), false)));
+            history.add(step(new ImageConfig.History(
+                    created, String.join(" ", command), options.author(), options.comment(), false)));
             Map<String, Object> document = new LinkedHashMap<>();
             document.put("created", created);
-            put(document, "author", wish.author());
+            put(document, "author", options.author());
             document.put("architecture", base.config().platform().architecture());
             document.put("os", base.config().platform().os());
             put(document, "variant", base.config().platform().variant());
             document.put("config", config);
             document.put("rootfs", Map.of("type", "layers", "diff_ids", diffIds));
             document.put("history", history);
-            put(document, "comment", wish.comment());
-            return archives.keep(new NewImage(document, layers), wish.name(), lease);
+            put(document, "comment", options.comment());
+            return archives.create(new NewImage(document, layers), options.name(), lease);
         } catch (IOException e) {
             throw EngineException.internal(
                     "failed to commit container " + container.getName() + ": " + e.getMessage(), e);
         } finally {
-            lease.end(false);
+            lease.release(false);
         }
     }
 
@@ -120,7 +120,7 @@ final class ImageCommit {
         if (changes.get("Env") instanceof List<?> changed) {
             tree.put(
                     "Env",
-                    Environment.changed(
+                    EnvironmentVariables.merge(
                             config.getEnvList(),
                             changed.stream().map(String::valueOf).toList()));
         }

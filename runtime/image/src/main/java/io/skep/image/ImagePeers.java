@@ -17,11 +17,11 @@ public interface ImagePeers {
      *
      * @param image as the user wrote it
      */
-    Asking ask(String image);
+    Lookup lookup(String image);
 
     /** The peer requests for one image. */
     @FunctionalInterface
-    interface Asking extends AutoCloseable {
+    interface Lookup extends AutoCloseable {
         /**
          * Asks for a part.
          *
@@ -30,7 +30,7 @@ public interface ImagePeers {
          * @param fingerprint of the credentials of the pull; empty for none
          * @return empty if no peer can be queried
          */
-        Optional<Answer> read(String digest, long offset, String fingerprint) throws InterruptedException;
+        Optional<Response> read(String digest, long offset, String fingerprint) throws InterruptedException;
 
         @Override
         default void close() {}
@@ -40,14 +40,14 @@ public interface ImagePeers {
      * The response to a peer request. If no node has the blob, other nodes that request it wait until this response is
      * closed.
      */
-    interface Answer extends AutoCloseable {
+    interface Response extends AutoCloseable {
         /** Whether no node has the blob. */
-        boolean isNowhere();
+        boolean isMissing();
 
         ContentDescriptor content();
 
         /** Returns when the image got its name there. */
-        Instant named();
+        Instant taggedAt();
 
         /** Whether it was fetched with the credentials of this pull, and must not be passed on without them. */
         boolean isPrivate();

@@ -1,18 +1,18 @@
 package io.skep.image;
 
 import io.skep.common.EngineException;
-import io.skep.containerd.Layers;
+import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
-import io.skep.image.ImageStore.Named;
+import io.skep.image.ImageStore.NameRecord;
+import io.skep.image.distribution.DistributionClient;
+import io.skep.image.distribution.RegistryCredentials;
+import io.skep.image.distribution.RegistryException;
+import io.skep.image.distribution.Repository.RawManifest;
 import io.skep.image.oci.ContentDescriptor;
-import io.skep.image.oci.Credentials;
 import io.skep.image.oci.ImageConfig;
 import io.skep.image.oci.ImageDocument;
-import io.skep.image.oci.Platform;
+import io.skep.image.oci.OciPlatform;
 import io.skep.image.oci.Reference;
-import io.skep.image.oci.Registries;
-import io.skep.image.oci.RegistryException;
-import io.skep.image.oci.Repository.Document;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ImagePull {
     private static final Logger LOG = LoggerFactory.getLogger(ImagePull.class);
-    private static final Duration PROGRESS_PAUSE = Duration.ofMillis(100);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(100);
     private static final int SHORT_ID_LENGTH = 12;
     private static final int INDEX_DEPTH_MAX = 3;
 
@@ -50,24 +50,24 @@ final class ImagePull {
     private static final int LOCKS = 64;
 
     private final ImageStore store;
-    private final Registries registries;
-    private final ImageTransfers transfers;
+    private final DistributionClient registries;
+    private final BlobDownloader transfers;
     private final ImagePeers peers;
-    private final RecentDocuments recent;
+    private final RecentManifests recent;
     private final List<ReentrantLock> locks =
             Stream.generate(ReentrantLock::new).limit(LOCKS).toList();
 
-    ImagePull(ImageStore store, Registries registries, ImagePeers peers, RecentDocuments recent) {
+    ImagePull(ImageStore store, DistributionClient registries, ImagePeers peers, RecentManifests recent) {
         this.store = store;
         this.peers = peers;
         this.recent = recent;
         this.registries = registries;
-        this.transfers = new ImageTransfers(store.contents(), registries.settings());
+        this.transfers = new BlobDownloader(store.contents(), registries.settings());
     }
 
     /** The documents to fetch, from the outermost index down to the manifest of one image. */
-    private record Plan(List<Document> documents, ImageDocument.Manifest manifest) {
-        Document outermost() {
+    private record Plan(List<RawManifest> documents, ImageDocument.Manifest manifest) {
+        RawManifest outermost() {
             return documents.getFirst();
         }
     }
@@ -75,19 +75,23 @@ final class ImagePull {
     /**
      * Brings an image.
      *
-     * @param asked the name as the user wrote it
+     * @param requestedName the name as the user wrote it
      * @param platform the one wanted, or empty for that of this host
      * @return whether something was new
      */
     boolean pull(
-            Reference name, String asked, String platform, Credentials credentials, Consumer<ImageProgress> progress)
+            Reference name,
+            String requestedName,
+            String platform,
+            RegistryCredentials credentials,
+            Consumer<ImageProgress> progress)
             throws InterruptedException {
         ReentrantLock lock = locks.get(Math.floorMod(name.canonical().hashCode(), LOCKS));
         lock.lockInterruptibly();
-        try (SharedImage image = share(name, credentials, false, peers.ask(asked))) {
-            return pullAlone(image, name, platform, progress);
+        try (ImageFetcher image = fetcher(name, credentials, false, peers.lookup(requestedName))) {
+            return pullLocked(image, name, platform, progress);
         } catch (RegistryException e) {
-            throw refusal(name, e);
+            throw toEngineException(name, e);
         } catch (IOException e) {
             throw EngineException.internal(String.valueOf(e.getMessage()), e);
         } finally {
@@ -96,9 +100,9 @@ final class ImagePull {
     }
 
     /** Resolves an image whose layers can then be fetched. The caller must close it. */
-    RemoteImage open(Reference name, String asked, Credentials credentials, boolean insecure)
+    RemoteImage open(Reference name, String requestedName, RegistryCredentials credentials, boolean insecure)
             throws IOException, InterruptedException {
-        SharedImage image = share(name, credentials, insecure, peers.ask(asked));
+        ImageFetcher image = fetcher(name, credentials, insecure, peers.lookup(requestedName));
         try {
             return new RemoteImage(
                     store, transfers, image, plan(image, name, "").manifest());
@@ -109,10 +113,11 @@ final class ImagePull {
     }
 
     /** Returns an image as other nodes and its registry have it; nothing is asked yet. */
-    private SharedImage share(Reference name, Credentials credentials, boolean insecure, ImagePeers.Asking others) {
-        return new SharedImage(
+    private ImageFetcher fetcher(
+            Reference name, RegistryCredentials credentials, boolean insecure, ImagePeers.Lookup others) {
+        return new ImageFetcher(
                 registries.forPull(name, credentials, insecure),
-                () -> registries.forPull(name, Credentials.NONE, insecure),
+                () -> registries.forPull(name, RegistryCredentials.NONE, insecure),
                 credentials.fingerprint(name.repository()),
                 others,
                 store,
@@ -120,12 +125,12 @@ final class ImagePull {
     }
 
     /** Returns an image as its registry alone has it; nothing is asked yet. */
-    SharedImage inRegistry(Reference name, Credentials credentials) {
-        return share(name, credentials, false, ImagePeers.NONE.ask(name.canonical()));
+    ImageFetcher registryFetcher(Reference name, RegistryCredentials credentials) {
+        return fetcher(name, credentials, false, ImagePeers.NONE.lookup(name.canonical()));
     }
 
     /** Says it as Docker does. */
-    static EngineException refusal(Reference name, RegistryException e) {
+    static EngineException toEngineException(Reference name, RegistryException e) {
         String message = String.valueOf(e.getMessage());
         return switch (e.kind()) {
             case NOT_FOUND ->
@@ -145,7 +150,8 @@ final class ImagePull {
         };
     }
 
-    private boolean pullAlone(SharedImage repository, Reference name, String platform, Consumer<ImageProgress> progress)
+    private boolean pullLocked(
+            ImageFetcher repository, Reference name, String platform, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
         Plan plan = plan(repository, name, platform);
         progress.accept(new ImageProgress.Status(name.version(), "Pulling from " + name.path()));
@@ -157,17 +163,17 @@ final class ImagePull {
             fresh = fetch(repository, plan, lease, progress);
         } catch (IOException e) {
             if (String.valueOf(e.getMessage()).contains("no space left on device")) {
-                lease.endAll(purpose, true);
+                lease.releaseAll(purpose, true);
             }
             throw e;
         }
         ContentDescriptor target = plan.outermost().descriptor();
-        Optional<Named> before = store.name(name.canonical());
+        Optional<NameRecord> before = store.name(name.canonical());
         store.name(name.withDigest(target.digest()).canonical(), target);
         if (name.digest().isEmpty()) {
             store.name(name.canonical(), target);
         }
-        lease.endAll(purpose, false);
+        lease.releaseAll(purpose, false);
 
         boolean changed =
                 fresh || before.isEmpty() || !before.get().target().digest().equals(target.digest());
@@ -180,15 +186,15 @@ final class ImagePull {
     }
 
     /** Finds out what the name stands for on the platform. */
-    private Plan plan(SharedImage repository, Reference name, String platform)
+    private Plan plan(ImageFetcher repository, Reference name, String platform)
             throws IOException, InterruptedException {
         boolean any = platform.isEmpty();
-        Platform wanted = any ? Platform.host() : ImageStore.platform(platform);
-        List<Document> documents = new ArrayList<>();
-        Document document = repository.resolve();
+        OciPlatform wanted = any ? OciPlatform.host() : ImageStore.platform(platform);
+        List<RawManifest> documents = new ArrayList<>();
+        RawManifest document = repository.resolve();
         while (true) {
             documents.add(document);
-            switch (document.read()) {
+            switch (document.parse()) {
                 case ImageDocument.Manifest manifest -> {
                     return new Plan(documents, manifest);
                 }
@@ -205,12 +211,12 @@ final class ImagePull {
         }
     }
 
-    private static Optional<ContentDescriptor> choose(ImageDocument.Index index, Platform wanted, boolean emulate) {
+    private static Optional<ContentDescriptor> choose(ImageDocument.Index index, OciPlatform wanted, boolean emulate) {
         List<ContentDescriptor> images = index.manifests().stream()
-                .filter(each -> !Attestations.is(each))
+                .filter(each -> !Attestations.isAttestation(each))
                 .toList();
         Optional<ContentDescriptor> best = images.stream()
-                .filter(each -> distance(each, wanted, emulate) != Platform.UNUSABLE)
+                .filter(each -> distance(each, wanted, emulate) != OciPlatform.UNUSABLE)
                 .min(Comparator.comparingInt(each -> distance(each, wanted, emulate)));
         // An index of one image need not say what it is for.
         return best.isEmpty()
@@ -220,14 +226,14 @@ final class ImagePull {
                 : best;
     }
 
-    private static int distance(ContentDescriptor image, Platform wanted, boolean emulate) {
+    private static int distance(ContentDescriptor image, OciPlatform wanted, boolean emulate) {
         return image.platform()
                 .map(platform -> wanted.distance(platform, emulate))
-                .orElse(Platform.UNUSABLE);
+                .orElse(OciPlatform.UNUSABLE);
     }
 
     /** Fetches and unpacks everything; returns whether a layer was fetched. */
-    private boolean fetch(SharedImage repository, Plan plan, Lease lease, Consumer<ImageProgress> progress)
+    private boolean fetch(ImageFetcher repository, Plan plan, Lease lease, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
         List<ContentDescriptor> layers = plan.manifest().layers();
         ContentDescriptor configuration = plan.manifest().config();
@@ -261,9 +267,9 @@ final class ImagePull {
                     fresh |= fetched;
                     unpack(layers.get(i), config, i, fetched, lease, progress);
                 }
-                store.referToSnapshot(configuration, config);
+                store.referenceSnapshot(configuration, config);
             } catch (ExecutionException e) {
-                throw cause(e);
+                throw unwrap(e);
             } finally {
                 // Whatever is still under way is not wanted any more.
                 executor.shutdownNow();
@@ -271,10 +277,11 @@ final class ImagePull {
         }
         // From the inside out: what is there has all its parts.
         String image = plan.documents().getLast().descriptor().digest();
-        for (Document document : plan.documents().reversed()) {
-            ImageDocument read = document.read();
+        for (RawManifest document : plan.documents().reversed()) {
+            ImageDocument read = document.parse();
             for (ContentDescriptor entry : read.children()) {
-                if (Attestations.is(entry) && Attestations.subject(entry).equals(image)) {
+                if (Attestations.isAttestation(entry)
+                        && Attestations.subject(entry).equals(image)) {
                     fetchAttestation(repository, entry, lease);
                 }
             }
@@ -284,17 +291,17 @@ final class ImagePull {
         return fresh;
     }
 
-    private void fetchQuietly(SharedImage repository, ContentDescriptor blob, Lease lease)
+    private void fetchQuietly(ImageFetcher repository, ContentDescriptor blob, Lease lease)
             throws IOException, InterruptedException {
         transfers.fetch(repository, blob, repository.labels(), lease, at -> {}, text -> {});
         repository.recordAccess(blob.digest());
     }
 
     /** An image runs without its attestations, so one that cannot be fetched does not fail the pull. */
-    private void fetchAttestation(SharedImage repository, ContentDescriptor entry, Lease lease)
+    private void fetchAttestation(ImageFetcher repository, ContentDescriptor entry, Lease lease)
             throws InterruptedException {
         try {
-            Document manifest = repository.child(entry);
+            RawManifest manifest = repository.child(entry);
             for (ContentDescriptor blob : Attestations.blobs(manifest)) {
                 fetchQuietly(repository, blob, lease);
             }
@@ -317,7 +324,7 @@ final class ImagePull {
     }
 
     private boolean fetchLayer(
-            SharedImage repository, ContentDescriptor layer, Lease lease, Consumer<ImageProgress> progress)
+            ImageFetcher repository, ContentDescriptor layer, Lease lease, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
         String id = shortId(layer);
         boolean fetched = transfers.fetch(
@@ -325,10 +332,10 @@ final class ImagePull {
                 layer,
                 repository.labels(),
                 lease,
-                now(id, "Downloading", layer.size(), progress),
+                throttledProgress(id, "Downloading", layer.size(), progress),
                 text -> progress.accept(new ImageProgress.Status(id, text)));
         repository.recordAccess(layer.digest());
-        ImagePush.remember(store, repository.name(), layer);
+        ImagePush.recordSource(store, repository.name(), layer);
         if (fetched) {
             progress.accept(new ImageProgress.Status(id, "Verifying Checksum"));
             progress.accept(new ImageProgress.Status(id, "Download complete"));
@@ -337,14 +344,14 @@ final class ImagePull {
     }
 
     /** Returns a callback that reports transfer progress at a limited rate. */
-    static LongConsumer now(String id, String text, long total, Consumer<ImageProgress> progress) {
+    static LongConsumer throttledProgress(String id, String text, long total, Consumer<ImageProgress> progress) {
         return new LongConsumer() {
-            private long toldNanos = System.nanoTime() - PROGRESS_PAUSE.toNanos();
+            private long toldNanos = System.nanoTime() - PROGRESS_INTERVAL.toNanos();
 
             @Override
             public void accept(long current) {
                 long nowNanos = System.nanoTime();
-                if (nowNanos - toldNanos >= PROGRESS_PAUSE.toNanos() || current == total) {
+                if (nowNanos - toldNanos >= PROGRESS_INTERVAL.toNanos() || current == total) {
                     toldNanos = nowNanos;
                     progress.accept(new ImageProgress.Transfer(id, text, current, total));
                 }
@@ -361,8 +368,8 @@ final class ImagePull {
             Consumer<ImageProgress> progress)
             throws IOException {
         String id = shortId(layer);
-        Layers snapshots = store.layers();
-        String chain = Layers.chainId(config.diffIds().subList(0, index + 1));
+        LayerStore snapshots = store.layers();
+        String chain = LayerStore.chainId(config.diffIds().subList(0, index + 1));
         boolean there = snapshots.has(chain);
 
         if (!there) {
@@ -372,7 +379,7 @@ final class ImagePull {
         progress.accept(new ImageProgress.Status(id, there && !fetched ? "Already exists" : "Pull complete"));
     }
 
-    static IOException cause(ExecutionException e) throws InterruptedException {
+    static IOException unwrap(ExecutionException e) throws InterruptedException {
         Throwable cause = e.getCause();
         return switch (cause) {
             case IOException io -> io;

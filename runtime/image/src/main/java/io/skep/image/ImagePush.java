@@ -2,16 +2,16 @@ package io.skep.image;
 
 import io.skep.common.EngineException;
 import io.skep.containerd.content.Info;
-import io.skep.image.ImageStore.Found;
+import io.skep.image.ImageStore.ResolvedImage;
+import io.skep.image.distribution.DistributionClient;
+import io.skep.image.distribution.RegistryCredentials;
+import io.skep.image.distribution.RegistryException;
+import io.skep.image.distribution.RegistryException.Kind;
+import io.skep.image.distribution.Repository;
+import io.skep.image.oci.ArtifactManifest;
 import io.skep.image.oci.ContentDescriptor;
-import io.skep.image.oci.Credentials;
 import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.Reference;
-import io.skep.image.oci.Registries;
-import io.skep.image.oci.RegistryDocument;
-import io.skep.image.oci.RegistryException;
-import io.skep.image.oci.RegistryException.Kind;
-import io.skep.image.oci.Repository;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -40,9 +40,9 @@ final class ImagePush {
     private static final String SOURCE_LABEL = "containerd.io/distribution.source.";
 
     private final ImageStore store;
-    private final Registries registries;
+    private final DistributionClient registries;
 
-    ImagePush(ImageStore store, Registries registries) {
+    ImagePush(ImageStore store, DistributionClient registries) {
         this.store = store;
         this.registries = registries;
     }
@@ -52,18 +52,18 @@ final class ImagePush {
      *
      * @param manifests the manifests below the target, each after those that it references
      */
-    private record Cargo(
+    private record Payload(
             ContentDescriptor target,
             Set<ContentDescriptor> layers,
             Set<ContentDescriptor> configurations,
             List<ContentDescriptor> manifests) {}
 
-    void push(Reference name, String platform, Credentials credentials, Consumer<ImageProgress> progress)
+    void push(Reference name, String platform, RegistryCredentials credentials, Consumer<ImageProgress> progress)
             throws InterruptedException {
-        Found found = store.search(name.canonical())
+        ResolvedImage found = store.search(name.canonical())
                 .orElseThrow(() -> EngineException.notFound("tag does not exist: " + name.familiar()));
-        Optional<Cargo> whole = platform.isEmpty() ? cargo(found.target()) : Optional.empty();
-        Cargo cargo = whole.or(() -> cargo(
+        Optional<Payload> whole = platform.isEmpty() ? payload(found.target()) : Optional.empty();
+        Payload cargo = whole.or(() -> payload(
                         ImageStore.forPlatform(found, name.familiar(), platform).manifest()))
                 .orElseThrow(() -> EngineException.notFound("failed to push " + name.familiar()
                         + ": some of its content is missing; pull or load the image again"));
@@ -91,21 +91,22 @@ final class ImagePush {
     }
 
     /** Sends a manifest or an index that needs no name here. */
-    void publish(Reference name, ContentDescriptor target, Credentials credentials, boolean insecure)
+    void publish(Reference name, ContentDescriptor target, RegistryCredentials credentials, boolean insecure)
             throws IOException, InterruptedException {
-        Cargo cargo = cargo(target).orElseThrow(() -> new IOException("image " + target.digest() + " is incomplete"));
+        Payload cargo =
+                payload(target).orElseThrow(() -> new IOException("image " + target.digest() + " is incomplete"));
         send(registries.forPush(name, credentials, insecure), name.version(), cargo, progress -> {});
     }
 
     /** Returns all that a manifest or an index is made of; nothing if some of it is not here. */
-    private Optional<Cargo> cargo(ContentDescriptor target) {
-        Cargo cargo = new Cargo(target, new LinkedHashSet<>(), new LinkedHashSet<>(), new ArrayList<>());
+    private Optional<Payload> payload(ContentDescriptor target) {
+        Payload cargo = new Payload(target, new LinkedHashSet<>(), new LinkedHashSet<>(), new ArrayList<>());
         return Optional.of(cargo).filter(_ -> add(target, 0, cargo));
     }
 
-    private boolean add(ContentDescriptor content, int depth, Cargo cargo) {
+    private boolean add(ContentDescriptor content, int depth, Payload cargo) {
         List<ContentDescriptor> blobs;
-        if (Attestations.is(content)) {
+        if (Attestations.isAttestation(content)) {
             blobs = Attestations.blobs(store, content).orElse(List.of());
         } else {
             ImageDocument document = store.document(content).orElse(null);
@@ -128,7 +129,7 @@ final class ImagePush {
         return true;
     }
 
-    private void send(Repository repository, String version, Cargo cargo, Consumer<ImageProgress> progress)
+    private void send(Repository repository, String version, Payload cargo, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
         sendBlobs(repository, cargo, progress);
         for (ContentDescriptor manifest : cargo.manifests()) {
@@ -141,12 +142,12 @@ final class ImagePush {
             throws IOException, InterruptedException {
         byte[] bytes = store.contents().read(content.digest(), ImageDocument.BYTES_MAX);
         String type = content.mediaType().isEmpty()
-                ? RegistryDocument.parse("", bytes).mediaType()
+                ? ArtifactManifest.parse("", bytes).mediaType()
                 : content.mediaType();
-        repository.send(version, type, bytes);
+        repository.putManifest(version, type, bytes);
     }
 
-    private void sendBlobs(Repository repository, Cargo cargo, Consumer<ImageProgress> progress)
+    private void sendBlobs(Repository repository, Payload cargo, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
         Set<ContentDescriptor> layers = cargo.layers();
         layers.forEach(layer -> progress.accept(new ImageProgress.Status(ImagePull.shortId(layer), "Preparing")));
@@ -169,13 +170,13 @@ final class ImagePush {
                     each.get();
                 }
             } catch (ExecutionException e) {
-                throw ImagePull.cause(e);
+                throw ImagePull.unwrap(e);
             } finally {
                 executor.shutdownNow();
             }
         }
         for (ContentDescriptor configuration : cargo.configurations()) {
-            if (!repository.has(configuration.digest())) {
+            if (!repository.hasBlob(configuration.digest())) {
                 repository.upload(
                         configuration.digest(),
                         configuration.size(),
@@ -189,25 +190,25 @@ final class ImagePush {
     private void sendLayer(Repository repository, ContentDescriptor layer, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
         String id = ImagePull.shortId(layer);
-        if (repository.has(layer.digest())) {
+        if (repository.hasBlob(layer.digest())) {
             progress.accept(new ImageProgress.Status(id, "Layer already exists"));
-            remember(store, repository.name(), layer);
+            recordSource(store, repository.name(), layer);
             return;
         }
-        String other = other(repository.name(), layer);
-        LongConsumer told = ImagePull.now(id, "Pushing", layer.size(), progress);
+        String other = mountSource(repository.name(), layer);
+        LongConsumer told = ImagePull.throttledProgress(id, "Pushing", layer.size(), progress);
         boolean mounted = repository.upload(
                 layer.digest(),
                 layer.size(),
                 other,
-                out -> store.contents().copy(layer.digest(), new Counting(out, told)),
-                pause -> progress.accept(new ImageProgress.Status(id, ImageTransfers.retrying(pause))));
+                out -> store.contents().copy(layer.digest(), new CountingOutputStream(out, told)),
+                pause -> progress.accept(new ImageProgress.Status(id, BlobDownloader.retryMessage(pause))));
         progress.accept(new ImageProgress.Status(id, mounted ? "Mounted from " + other : "Pushed"));
-        remember(store, repository.name(), layer);
+        recordSource(store, repository.name(), layer);
     }
 
     /** Returns another repository of the same registry that the content came from or went to. */
-    private String other(Reference name, ContentDescriptor layer) {
+    private String mountSource(Reference name, ContentDescriptor layer) {
         String known = store.contents()
                 .info(layer.digest())
                 .map(info -> info.getLabelsMap().getOrDefault(SOURCE_LABEL + name.domain(), ""))
@@ -216,25 +217,25 @@ final class ImagePush {
     }
 
     /** Whether a content came from a repository or went there. */
-    static boolean isOf(Info content, Reference name) {
+    static boolean belongsTo(Info content, Reference name) {
         return name.path().equals(content.getLabelsMap().get(SOURCE_LABEL + name.domain()));
     }
 
     /** Returns the label of a content that comes from a repository. */
-    static Map<String, String> source(Reference name) {
+    static Map<String, String> sourceLabel(Reference name) {
         return Map.of(SOURCE_LABEL + name.domain(), name.path());
     }
 
     /** Notes which repository has a content, so that its registry need not be sent it again. */
-    static void remember(ImageStore store, Reference name, ContentDescriptor layer) {
-        store.contents().label(layer.digest(), source(name));
+    static void recordSource(ImageStore store, Reference name, ContentDescriptor layer) {
+        store.contents().label(layer.digest(), sourceLabel(name));
     }
 
-    private static final class Counting extends FilterOutputStream {
+    private static final class CountingOutputStream extends FilterOutputStream {
         private final LongConsumer progress;
         private long count;
 
-        Counting(OutputStream out, LongConsumer progress) {
+        CountingOutputStream(OutputStream out, LongConsumer progress) {
             super(out);
             this.progress = progress;
         }

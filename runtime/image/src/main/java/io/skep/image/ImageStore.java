@@ -7,8 +7,8 @@ import io.grpc.StatusRuntimeException;
 import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.containerd.Containerd;
-import io.skep.containerd.Contents;
-import io.skep.containerd.Layers;
+import io.skep.containerd.ContentStore;
+import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
 import io.skep.containerd.images.CreateImageRequest;
 import io.skep.containerd.images.DeleteImageRequest;
@@ -16,12 +16,12 @@ import io.skep.containerd.images.GetImageRequest;
 import io.skep.containerd.images.ListImagesRequest;
 import io.skep.containerd.images.UpdateImageRequest;
 import io.skep.containerd.types.Descriptor;
+import io.skep.image.distribution.Repository;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageConfig;
 import io.skep.image.oci.ImageDocument;
-import io.skep.image.oci.Platform;
+import io.skep.image.oci.OciPlatform;
 import io.skep.image.oci.Reference;
-import io.skep.image.oci.Repository;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;
@@ -68,10 +68,10 @@ public final class ImageStore implements ImageSource {
     private static final String SHA256 = "sha256:";
 
     private final Containerd containerd;
-    private final Contents contents;
-    private final Layers layers;
+    private final ContentStore contents;
+    private final LayerStore layers;
     private final InstantSource clock;
-    private final Platform host = Platform.host();
+    private final OciPlatform host = OciPlatform.host();
     private final ReentrantLock changes = new ReentrantLock();
 
     /** Read from contents, which never change. */
@@ -81,7 +81,7 @@ public final class ImageStore implements ImageSource {
     private final Map<String, Long> usageBytes = cache();
 
     /** A name and the manifest or index that it points to. */
-    record Named(String name, ContentDescriptor target, Instant updated) {
+    record NameRecord(String name, ContentDescriptor target, Instant updated) {
         boolean isDangling() {
             return name.startsWith(DANGLING);
         }
@@ -99,7 +99,7 @@ public final class ImageStore implements ImageSource {
         }
 
         String chainId() {
-            return Layers.chainId(config.diffIds());
+            return LayerStore.chainId(config.diffIds());
         }
     }
 
@@ -110,28 +110,28 @@ public final class ImageStore implements ImageSource {
      * @param variants all stored platforms, the best match for this host first
      * @param variant the selected platform
      */
-    record Found(ContentDescriptor target, List<Named> names, List<Variant> variants, Variant variant) {
+    record ResolvedImage(ContentDescriptor target, List<NameRecord> names, List<Variant> variants, Variant variant) {
         String id() {
             return variant.id();
         }
     }
 
-    public ImageStore(Containerd containerd, Layers layers, InstantSource clock) {
+    public ImageStore(Containerd containerd, LayerStore layers, InstantSource clock) {
         this.containerd = containerd;
-        this.contents = new Contents(containerd);
+        this.contents = new ContentStore(containerd);
         this.layers = layers;
         this.clock = clock;
-        layers.repairFrom(this::blobOf);
+        layers.setBlobLocator(this::blobOf);
     }
 
     /** Returns the blob of the topmost layer of a chain, if an image has it. */
     private Optional<Descriptor> blobOf(String chainId) {
-        for (Named named : names()) {
+        for (NameRecord named : names()) {
             for (Variant variant : variants(named.target())) {
                 List<String> diffIds = variant.config().diffIds();
                 List<ContentDescriptor> blobs = variant.document().layers();
                 for (int i = 0; i < Math.min(diffIds.size(), blobs.size()); i++) {
-                    if (Layers.chainId(diffIds.subList(0, i + 1)).equals(chainId)) {
+                    if (LayerStore.chainId(diffIds.subList(0, i + 1)).equals(chainId)) {
                         return Optional.of(descriptor(blobs.get(i)));
                     }
                 }
@@ -149,7 +149,7 @@ public final class ImageStore implements ImageSource {
         });
     }
 
-    Contents contents() {
+    ContentStore contents() {
         return contents;
     }
 
@@ -157,29 +157,30 @@ public final class ImageStore implements ImageSource {
         return containerd;
     }
 
-    Layers layers() {
+    LayerStore layers() {
         return layers;
     }
 
     public Lease lease(String purpose) {
-        return Lease.begin(containerd, purpose, clock.instant());
+        return Lease.create(containerd, purpose, clock.instant());
     }
 
     /** Returns all names. */
-    List<Named> names() {
+    List<NameRecord> names() {
         return containerd.images().list(ListImagesRequest.getDefaultInstance()).getImagesList().stream()
                 .map(ImageStore::named)
                 .toList();
     }
 
-    Optional<Named> name(String name) {
+    Optional<NameRecord> name(String name) {
         GetImageRequest request = GetImageRequest.newBuilder().setName(name).build();
-        return Containerd.found(() -> containerd.images().get(request)).map(answer -> named(answer.getImage()));
+        return Containerd.ignoreNotFound(() -> containerd.images().get(request))
+                .map(answer -> named(answer.getImage()));
     }
 
-    private static Named named(io.skep.containerd.images.Image image) {
+    private static NameRecord named(io.skep.containerd.images.Image image) {
         Descriptor target = image.getTarget();
-        return new Named(
+        return new NameRecord(
                 image.getName(),
                 new ContentDescriptor(target.getMediaType(), target.getDigest(), target.getSize()),
                 Times.of(image.getUpdatedAt()));
@@ -189,9 +190,9 @@ public final class ImageStore implements ImageSource {
     void name(String name, ContentDescriptor target) {
         changes.lock();
         try {
-            Optional<Named> before = name(name);
+            Optional<NameRecord> before = name(name);
             if (before.isPresent() && !before.get().target().digest().equals(target.digest())) {
-                keepWithout(before.get());
+                keepAsDangling(before.get());
             }
             put(name, target);
             if (!name.startsWith(DANGLING)) {
@@ -203,7 +204,7 @@ public final class ImageStore implements ImageSource {
     }
 
     /** Returns whether the name already points to the target, and updates its timestamp if so. */
-    boolean renew(String name, ContentDescriptor target) {
+    boolean touchIfUnchanged(String name, ContentDescriptor target) {
         changes.lock();
         try {
             boolean same = name(name)
@@ -219,7 +220,7 @@ public final class ImageStore implements ImageSource {
     }
 
     /** Gives an image a dangling name if it has none but this one. */
-    private void keepWithout(Named losing) {
+    private void keepAsDangling(NameRecord losing) {
         List<Variant> held = variants(losing.target());
         if (held.isEmpty()) {
             return;
@@ -285,12 +286,12 @@ public final class ImageStore implements ImageSource {
      *
      * @param keep whether an image without a name is kept as a dangling one
      */
-    void unname(List<Named> names, boolean keep) {
+    void removeNames(List<NameRecord> names, boolean keep) {
         changes.lock();
         try {
             for (int i = 0; i < names.size(); i++) {
                 if (keep) {
-                    keepWithout(names.get(i));
+                    keepAsDangling(names.get(i));
                 }
                 // The last one waits until what is not needed any more is gone.
                 drop(names.get(i).name(), !keep && i == names.size() - 1);
@@ -301,24 +302,25 @@ public final class ImageStore implements ImageSource {
     }
 
     /** Lets an index give up manifests and their attestations, and deletes those that nothing else needs. */
-    void release(ContentDescriptor index, List<String> manifests) {
+    void removeManifests(ContentDescriptor index, List<String> manifests) {
         List<ContentDescriptor> entries =
                 document(index).map(ImageDocument::children).orElse(List.of());
-        Map<String, String> labels = references(
+        Map<String, String> labels = gcLabels(
                 entries,
-                each -> manifests.contains(Attestations.is(each) ? Attestations.subject(each) : each.digest()));
+                each -> manifests.contains(
+                        Attestations.isAttestation(each) ? Attestations.subject(each) : each.digest()));
         if (labels.isEmpty()) {
             throw EngineException.invalid("cannot remove one platform of a nested index: remove the whole image");
         }
         labels.replaceAll((_, _) -> "");
         contents.label(index.digest(), labels);
-        lease("release " + index.digest()).end(true);
+        lease("release " + index.digest()).release(true);
     }
 
     private void drop(String name, boolean collect) {
         DeleteImageRequest request =
                 DeleteImageRequest.newBuilder().setName(name).setSync(collect).build();
-        var _ = Containerd.found(() -> containerd.images().delete(request));
+        var _ = Containerd.ignoreNotFound(() -> containerd.images().delete(request));
     }
 
     /** Reads a manifest or an index that is there; nothing when it is not, or not as a whole. */
@@ -342,14 +344,14 @@ public final class ImageStore implements ImageSource {
     }
 
     /** Returns the bytes of a manifest or an index, if it is stored here. */
-    Optional<Repository.Document> stored(Repository.Head head) {
+    Optional<Repository.RawManifest> storedManifest(Repository.Head head) {
         try {
             if (!contents.has(head.digest())) {
                 return Optional.empty();
             }
             byte[] bytes = contents.read(head.digest(), ImageDocument.BYTES_MAX);
-            return Optional.of(
-                    new Repository.Document(ContentDescriptor.of(head.mediaType(), bytes), ByteString.copyFrom(bytes)));
+            return Optional.of(new Repository.RawManifest(
+                    ContentDescriptor.of(head.mediaType(), bytes), ByteString.copyFrom(bytes)));
         } catch (IOException e) {
             // Collected at this moment, or a large blob that is no manifest.
             LOG.debug("image: ignoring stored manifest {}: {}", head.digest(), e.getMessage());
@@ -389,7 +391,7 @@ public final class ImageStore implements ImageSource {
             case ImageDocument.Index index -> {
                 if (depth < INDEX_DEPTH_MAX) {
                     index.manifests().stream()
-                            .filter(each -> !Attestations.is(each))
+                            .filter(each -> !Attestations.isAttestation(each))
                             .forEach(each -> collect(each, depth + 1, all));
                 }
             }
@@ -409,14 +411,15 @@ public final class ImageStore implements ImageSource {
      * @param reference a name, a digest, an id or the beginning of one
      * @throws EngineException NOT_FOUND, with Docker's error message, if it does not exist
      */
-    Found find(String reference) {
-        return search(reference).orElseThrow(() -> EngineException.notFound("No such image: " + shown(reference)));
+    ResolvedImage find(String reference) {
+        return search(reference)
+                .orElseThrow(() -> EngineException.notFound("No such image: " + displayName(reference)));
     }
 
-    Optional<Found> search(String reference) {
+    Optional<ResolvedImage> search(String reference) {
         Optional<Reference> parsed = parse(reference);
         if (parsed.isPresent() && !Reference.isDigest(reference)) {
-            Optional<Found> named = byName(parsed.get().orLatest());
+            Optional<ResolvedImage> named = byName(parsed.get().orLatest());
             if (named.isPresent()) {
                 return named;
             }
@@ -435,34 +438,34 @@ public final class ImageStore implements ImageSource {
         }
     }
 
-    private static String shown(String reference) {
+    private static String displayName(String reference) {
         return Reference.isDigest(reference)
                 ? reference
                 : parse(reference).map(each -> each.orLatest().familiar()).orElse(reference);
     }
 
     /** Looks up an image by name without collecting its other names, which is enough for using it. */
-    Optional<Found> named(String reference) {
+    Optional<ResolvedImage> named(String reference) {
         return Reference.isDigest(reference)
                 ? Optional.empty()
-                : parse(reference).flatMap(each -> exactly(each.orLatest())).flatMap(this::alone);
+                : parse(reference).flatMap(each -> findExact(each.orLatest())).flatMap(this::alone);
     }
 
-    private Optional<Found> alone(Named named) {
+    private Optional<ResolvedImage> alone(NameRecord named) {
         List<Variant> variants = variants(named.target());
         return variants.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Found(named.target(), List.of(named), variants, best(variants)));
+                : Optional.of(new ResolvedImage(named.target(), List.of(named), variants, best(variants)));
     }
 
-    private Optional<Found> byName(Reference reference) {
-        return exactly(reference)
+    private Optional<ResolvedImage> byName(Reference reference) {
+        return findExact(reference)
                 .flatMap(this::alone)
                 .map(each -> found(each.target(), each.variants(), each.variant(), names()));
     }
 
-    private Optional<Named> exactly(Reference reference) {
-        Optional<Named> exact = name(reference.canonical());
+    private Optional<NameRecord> findExact(Reference reference) {
+        Optional<NameRecord> exact = name(reference.canonical());
         if (exact.isEmpty() && !reference.digest().isEmpty()) {
             // An image that was loaded from a file has no name with a digest, but it may be the one that is meant.
             exact = names().stream()
@@ -477,8 +480,9 @@ public final class ImageStore implements ImageSource {
         return exact;
     }
 
-    private Found found(ContentDescriptor target, List<Variant> variants, Variant variant, List<Named> all) {
-        List<Named> names = all.stream()
+    private ResolvedImage found(
+            ContentDescriptor target, List<Variant> variants, Variant variant, List<NameRecord> all) {
+        List<NameRecord> names = all.stream()
                 .filter(each -> {
                     List<Variant> held = variants(each.target());
                     return !held.isEmpty() && best(held).id().equals(variant.id());
@@ -489,13 +493,13 @@ public final class ImageStore implements ImageSource {
                     .filter(each -> hasVariant(each.target(), variant.id()))
                     .toList();
         }
-        return new Found(target, names, variants, variant);
+        return new ResolvedImage(target, names, variants, variant);
     }
 
-    private Optional<Found> byId(String beginning) {
-        List<Named> all = names();
-        Optional<Found> result = Optional.empty();
-        for (Named named : all) {
+    private Optional<ResolvedImage> byId(String beginning) {
+        List<NameRecord> all = names();
+        Optional<ResolvedImage> result = Optional.empty();
+        for (NameRecord named : all) {
             List<Variant> variants = variants(named.target());
             if (variants.isEmpty()) {
                 continue;
@@ -524,48 +528,48 @@ public final class ImageStore implements ImageSource {
     }
 
     /** Returns every image once, with what stands for it. */
-    List<Found> all() {
-        List<Named> names = names();
-        Map<String, Found> byId = new LinkedHashMap<>();
-        for (Named named : names) {
+    List<ResolvedImage> all() {
+        List<NameRecord> names = names();
+        Map<String, ResolvedImage> byId = new LinkedHashMap<>();
+        for (NameRecord named : names) {
             List<Variant> variants = variants(named.target());
             if (!variants.isEmpty()) {
                 byId.merge(
                         best(variants).id(),
-                        new Found(named.target(), List.of(named), variants, best(variants)),
+                        new ResolvedImage(named.target(), List.of(named), variants, best(variants)),
                         ImageStore::merged);
             }
         }
         return List.copyOf(byId.values());
     }
 
-    private static Found merged(Found one, Found other) {
-        List<Named> names = new ArrayList<>(one.names());
+    private static ResolvedImage merged(ResolvedImage one, ResolvedImage other) {
+        List<NameRecord> names = new ArrayList<>(one.names());
         names.addAll(other.names());
         // An index carries more information than one of its manifests.
-        Found wider = other.variants().size() > one.variants().size() ? other : one;
-        return new Found(wider.target(), names, wider.variants(), wider.variant());
+        ResolvedImage wider = other.variants().size() > one.variants().size() ? other : one;
+        return new ResolvedImage(wider.target(), names, wider.variants(), wider.variant());
     }
 
     /** Returns the variant for a platform. */
-    static Variant forPlatform(Found found, String reference, String platform) {
+    static Variant forPlatform(ResolvedImage found, String reference, String platform) {
         if (platform.isEmpty()) {
             return found.variant();
         }
-        Platform wanted = platform(platform);
+        OciPlatform wanted = platform(platform);
         return found.variants().stream()
-                .filter(each -> wanted.distance(each.config().platform(), false) != Platform.UNUSABLE)
+                .filter(each -> wanted.distance(each.config().platform(), false) != OciPlatform.UNUSABLE)
                 .min(Comparator.comparingInt(
                         each -> wanted.distance(each.config().platform(), false)))
-                .orElseThrow(() -> EngineException.notFound("image with reference " + shown(reference)
+                .orElseThrow(() -> EngineException.notFound("image with reference " + displayName(reference)
                         + " was found but its platform ("
                         + found.variant().config().platform()
                         + ") does not match the specified platform (" + wanted + ")"));
     }
 
-    static Platform platform(String text) {
+    static OciPlatform platform(String text) {
         try {
-            return Platform.parse(text);
+            return OciPlatform.parse(text);
         } catch (IllegalArgumentException e) {
             throw EngineException.invalid(String.valueOf(e.getMessage()));
         }
@@ -573,12 +577,13 @@ public final class ImageStore implements ImageSource {
 
     @Override
     public Image require(String reference, String platform) {
-        Found found = named(reference).orElseGet(() -> find(reference));
+        ResolvedImage found = named(reference).orElseGet(() -> find(reference));
         Variant variant = forPlatform(found, reference, platform);
         try {
             unpack(variant);
         } catch (IOException e) {
-            throw EngineException.internal("failed to unpack image " + shown(reference) + ": " + e.getMessage(), e);
+            throw EngineException.internal(
+                    "failed to unpack image " + displayName(reference) + ": " + e.getMessage(), e);
         }
         return new Image(
                 variant.id(),
@@ -602,29 +607,29 @@ public final class ImageStore implements ImageSource {
                             .toList(),
                     variant.config().diffIds(),
                     lease);
-            referToSnapshot(variant.document().config(), variant.config());
+            referenceSnapshot(variant.document().config(), variant.config());
         } finally {
-            lease.end(false);
+            lease.release(false);
         }
     }
 
     /** Lets the configuration of an image keep its topmost snapshot, which keeps those below it. */
-    void referToSnapshot(ContentDescriptor configuration, ImageConfig config) {
+    void referenceSnapshot(ContentDescriptor configuration, ImageConfig config) {
         if (!config.diffIds().isEmpty()) {
             contents.label(
                     configuration.digest(),
-                    Map.of(REFERS_TO_SNAPSHOT + layers.snapshotter(), Layers.chainId(config.diffIds())));
+                    Map.of(REFERS_TO_SNAPSHOT + layers.snapshotter(), LayerStore.chainId(config.diffIds())));
         }
     }
 
     /** Stores a manifest or an index, whose parts are there as far as they ever will be. */
     void store(ContentDescriptor content, byte[] bytes, ImageDocument document, Lease lease)
             throws IOException, InterruptedException {
-        store(content, bytes, references(document.children(), _ -> true), lease);
+        store(content, bytes, gcLabels(document.children(), _ -> true), lease);
     }
 
     /** Returns the labels by which a content keeps some of its children. */
-    static Map<String, String> references(List<ContentDescriptor> children, Predicate<ContentDescriptor> kept) {
+    static Map<String, String> gcLabels(List<ContentDescriptor> children, Predicate<ContentDescriptor> kept) {
         Map<String, String> labels = new LinkedHashMap<>();
         for (int i = 0; i < children.size(); i++) {
             if (kept.test(children.get(i))) {
@@ -638,7 +643,7 @@ public final class ImageStore implements ImageSource {
     void store(ContentDescriptor content, byte[] bytes, Map<String, String> labels, Lease lease)
             throws IOException, InterruptedException {
         if (contents.has(content.digest())) {
-            lease.keep(content.digest());
+            lease.addContent(content.digest());
         }
         contents.write(
                 "skep-" + content.digest(),
@@ -658,7 +663,7 @@ public final class ImageStore implements ImageSource {
         List<String> diffIds = variant.config().diffIds();
         List<Long> sizes = new ArrayList<>();
         for (int i = 0; i < diffIds.size(); i++) {
-            String chain = Layers.chainId(diffIds.subList(0, i + 1));
+            String chain = LayerStore.chainId(diffIds.subList(0, i + 1));
             Long known = usageBytes.get(chain);
             if (known == null) {
                 known = layers.usageBytes(chain);

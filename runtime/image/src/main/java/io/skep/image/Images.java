@@ -2,7 +2,7 @@ package io.skep.image;
 
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
-import io.skep.containerd.Layers;
+import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ImageDeletion;
@@ -20,20 +20,20 @@ import io.skep.engine.record.ManifestImageData;
 import io.skep.engine.record.ManifestSize;
 import io.skep.engine.record.ManifestSummary;
 import io.skep.engine.record.UnpackedSize;
-import io.skep.image.ImageStore.Found;
-import io.skep.image.ImageStore.Named;
+import io.skep.image.ImageStore.NameRecord;
+import io.skep.image.ImageStore.ResolvedImage;
 import io.skep.image.ImageStore.Variant;
 import io.skep.image.ImageUsers.User;
+import io.skep.image.distribution.DistributionClient;
+import io.skep.image.distribution.RegistryCredentials;
+import io.skep.image.distribution.RegistryException;
+import io.skep.image.distribution.Repository;
 import io.skep.image.oci.ContentDescriptor;
-import io.skep.image.oci.Credentials;
 import io.skep.image.oci.ImageConfig;
 import io.skep.image.oci.ImageDocument;
-import io.skep.image.oci.Json;
-import io.skep.image.oci.Platform;
+import io.skep.image.oci.OciJson;
+import io.skep.image.oci.OciPlatform;
 import io.skep.image.oci.Reference;
-import io.skep.image.oci.Registries;
-import io.skep.image.oci.RegistryException;
-import io.skep.image.oci.Repository;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -69,10 +69,10 @@ public final class Images {
     private final ImageUsers users;
     private final ImagePull pull;
     private final ImagePush push;
-    private final ImageParts shared;
+    private final PeerBlobProvider shared;
     private final RegistryStore registry;
     private final ImageArchives archives;
-    private final Registries registries;
+    private final DistributionClient registries;
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
 
@@ -85,7 +85,7 @@ public final class Images {
     public Images(
             ImageStore store,
             ImageUsers users,
-            Registries registries,
+            DistributionClient registries,
             ImagePeers peers,
             InstantSource clock,
             Consumer<EngineEvent> events) {
@@ -94,10 +94,10 @@ public final class Images {
         this.registries = registries;
         this.clock = clock;
         this.events = events;
-        RecentDocuments recent = new RecentDocuments();
+        RecentManifests recent = new RecentManifests();
         this.pull = new ImagePull(store, registries, peers, recent);
         this.registry = new RegistryStore(store, registries, clock);
-        this.shared = new ImageParts(store, recent, registry);
+        this.shared = new PeerBlobProvider(store, recent, registry);
         this.push = new ImagePush(store, registries);
         this.archives = new ImageArchives(store, clock);
     }
@@ -133,14 +133,14 @@ public final class Images {
         }
     }
 
-    private void tell(String action, String id, String name, Map<String, String> labels) {
+    private void emitEvent(String action, String id, String name, Map<String, String> labels) {
         Map<String, String> attributes = new HashMap<>(labels);
         attributes.put("name", name);
         events.accept(new EngineEvent("image", action, id, attributes, clock.instant()));
     }
 
-    private void tell(String action, Found found, String name) {
-        tell(action, found.id(), name, found.variant().config().config().getLabelsMap());
+    private void emitEvent(String action, ResolvedImage found, String name) {
+        emitEvent(action, found.id(), name, found.variant().config().config().getLabelsMap());
     }
 
     /**
@@ -157,11 +157,11 @@ public final class Images {
         Map<String, String> labels = store.search(reference.canonical())
                 .map(found -> found.variant().config().config().getLabelsMap())
                 .orElse(Map.of());
-        tell("pull", reference.familiar(), reference.familiarRepository(), labels);
+        emitEvent("pull", reference.familiar(), reference.familiarRepository(), labels);
     }
 
     /** Returns what other nodes may have. */
-    public ImageParts shared() {
+    public PeerBlobProvider peerBlobs() {
         return shared;
     }
 
@@ -178,7 +178,7 @@ public final class Images {
         try {
             tags = registries.forPull(reference, credentials(registryAuth)).tags();
         } catch (RegistryException e) {
-            throw ImagePull.refusal(reference, e);
+            throw ImagePull.toEngineException(reference, e);
         } catch (IOException e) {
             throw EngineException.internal(String.valueOf(e.getMessage()), e);
         }
@@ -187,9 +187,9 @@ public final class Images {
         }
     }
 
-    private static Credentials credentials(String registryAuth) {
+    private static RegistryCredentials credentials(String registryAuth) {
         try {
-            return Credentials.parse(registryAuth);
+            return RegistryCredentials.parse(registryAuth);
         } catch (IOException e) {
             throw EngineException.invalid(String.valueOf(e.getMessage()));
         }
@@ -211,7 +211,7 @@ public final class Images {
         if (!tag.isEmpty() || !named.tag().isEmpty()) {
             all.add(tag.isEmpty() ? named : tagged(named, tag));
         } else {
-            for (Named each : store.names()) {
+            for (NameRecord each : store.names()) {
                 if (!each.isDangling()) {
                     Reference other = each.reference();
                     if (other.repository().equals(named.repository())
@@ -232,7 +232,7 @@ public final class Images {
             }
             push.push(each, platform, credentials(registryAuth), progress);
             store.search(each.canonical())
-                    .ifPresent(found -> tell(
+                    .ifPresent(found -> emitEvent(
                             "push",
                             each.familiar(),
                             each.familiarRepository(),
@@ -257,9 +257,9 @@ public final class Images {
      * @param from opens what it is read from
      * @param lease keeps it
      */
-    public void take(ContentDescriptor content, Supplier<InputStream> from, Lease lease)
+    public void ingest(ContentDescriptor content, Supplier<InputStream> from, Lease lease)
             throws IOException, InterruptedException {
-        lease.keep(content.digest());
+        lease.addContent(content.digest());
         if (!store.contents().has(content.digest())) {
             try (InputStream in = from.get()) {
                 store.contents()
@@ -293,7 +293,7 @@ public final class Images {
 
     /** Opens a connection with the proxies that are set for registries; nothing was sent on it yet. */
     public HttpURLConnection connect(URI uri) throws IOException {
-        return registries.open(uri, registries.settings().silenceMax());
+        return registries.open(uri, registries.settings().readTimeout());
     }
 
     private static Reference tagged(Reference name, String tag) {
@@ -313,7 +313,7 @@ public final class Images {
      * @param address of the registry; empty for Docker's own
      * @return what stands for the password from now on, or nothing
      */
-    public String login(String address, Credentials credentials) throws InterruptedException {
+    public String login(String address, RegistryCredentials credentials) throws InterruptedException {
         try {
             return registries.login(address, credentials);
         } catch (RegistryException e) {
@@ -338,7 +338,7 @@ public final class Images {
      * @return the id of the image
      */
     public String commit(
-            ImageOrigin container,
+            CommitSource container,
             Config config,
             String repository,
             String tag,
@@ -349,18 +349,18 @@ public final class Images {
             throws InterruptedException {
         Optional<Reference> name = named(repository, tag);
         String id;
-        try (ImageOrigin.Stillness _ = container.still(pause)) {
+        try (CommitSource.PauseHandle _ = container.pauseForCommit(pause)) {
             id = new ImageCommit(store, archives)
-                    .of(
+                    .commit(
                             container.record(),
-                            new ImageCommit.Wish(name, config, author, comment, changes),
+                            new ImageCommit.Options(name, config, author, comment, changes),
                             clock.instant().toString());
         }
         String shown = name.map(Reference::familiar).orElse("");
         if (!shown.isEmpty()) {
-            tell("tag", store.find(id), shown);
+            emitEvent("tag", store.find(id), shown);
         }
-        container.tell("commit", Map.of("comment", comment, "imageID", id, "imageRef", shown));
+        container.emitEvent("commit", Map.of("comment", comment, "imageID", id, "imageRef", shown));
         return id;
     }
 
@@ -368,15 +368,15 @@ public final class Images {
      * The configuration and layers of a local image.
      *
      * @param name the full display name
-     * @param document the image configuration
+     * @param config the image configuration
      * @param layers from the bottom up
      * @param diffIds the digests of the uncompressed layers
      */
-    public record Parts(
+    public record Components(
             String id,
             String name,
             String manifestDigest,
-            Json document,
+            OciJson config,
             List<ContentDescriptor> layers,
             List<String> diffIds) {}
 
@@ -385,18 +385,18 @@ public final class Images {
      *
      * @param platform such as linux/arm64, or empty for that of this host
      */
-    public Parts parts(String name, String platform) {
-        Found found = store.named(name).orElseGet(() -> store.find(name));
+    public Components components(String name, String platform) {
+        ResolvedImage found = store.named(name).orElseGet(() -> store.find(name));
         Variant variant = ImageStore.forPlatform(found, name, platform);
         try {
             store.unpack(variant);
-            return new Parts(
+            return new Components(
                     variant.id(),
                     Reference.isDigest(name) || variant.id().startsWith("sha256:" + name)
                             ? name
                             : reference(name).orLatest().canonical(),
                     variant.manifest().digest(),
-                    Json.parse(store.contents().read(variant.id(), ImageConfig.BYTES_MAX)),
+                    OciJson.parse(store.contents().read(variant.id(), ImageConfig.BYTES_MAX)),
                     variant.document().layers(),
                     variant.config().diffIds());
         } catch (IOException e) {
@@ -411,20 +411,20 @@ public final class Images {
      * @param lease holds the layers
      * @return its id
      */
-    public String keep(NewImage image, List<String> names, Lease lease) throws InterruptedException {
+    public String create(NewImage image, List<String> names, Lease lease) throws InterruptedException {
         List<Reference> references =
                 names.stream().map(name -> reference(name).orLatest()).toList();
         try {
-            String id = archives.keep(image, references.stream().findFirst(), lease);
+            String id = archives.create(image, references.stream().findFirst(), lease);
             if (references.isEmpty()) {
                 return id;
             }
             // By its id all images would be read.
-            Found found = store.named(references.getFirst().canonical())
+            ResolvedImage found = store.named(references.getFirst().canonical())
                     .filter(each -> each.variant().id().equals(id))
                     .orElseGet(() -> store.find(id));
             references.stream().skip(1).forEach(each -> store.name(each.canonical(), found.target()));
-            references.forEach(each -> tell("tag", found, each.familiar()));
+            references.forEach(each -> emitEvent("tag", found, each.familiar()));
             return id;
         } catch (IOException e) {
             throw EngineException.internal("failed to store image: " + e.getMessage(), e);
@@ -432,13 +432,13 @@ public final class Images {
     }
 
     /** Keeps an index that was made; without names it is known by its digest. */
-    public void keepIndex(ContentDescriptor target, List<String> names) {
+    public void tagIndex(ContentDescriptor target, List<String> names) {
         if (names.isEmpty()) {
             store.name(ImageStore.DANGLING + target.digest(), target);
         }
         for (String name : names) {
             store.name(reference(name).orLatest().canonical(), target);
-            tell("tag", store.find(name), name);
+            emitEvent("tag", store.find(name), name);
         }
     }
 
@@ -466,14 +466,14 @@ public final class Images {
     /** Asks the registry what a name stands for. */
     public Distribution distribution(String name, String registryAuth) throws InterruptedException {
         Reference reference = reference(name).orLatest();
-        try (SharedImage repository = pull.inRegistry(reference, credentials(registryAuth))) {
-            Repository.Document document = repository.resolve();
+        try (ImageFetcher repository = pull.registryFetcher(reference, credentials(registryAuth))) {
+            Repository.RawManifest document = repository.resolve();
             ContentDescriptor descriptor = document.descriptor();
             List<ImagePlatform> platforms = new ArrayList<>();
-            switch (document.read()) {
+            switch (document.parse()) {
                 case ImageDocument.Index index ->
                     index.manifests().stream()
-                            .filter(each -> !Attestations.is(each))
+                            .filter(each -> !Attestations.isAttestation(each))
                             .flatMap(each -> each.platform().stream())
                             .forEach(each -> platforms.add(record(each)));
                 case ImageDocument.Manifest manifest -> {
@@ -487,7 +487,7 @@ public final class Images {
             return new Distribution(record(descriptor), platforms);
         } catch (RegistryException e) {
             throw switch (e.kind()) {
-                case NOT_FOUND, DENIED -> ImagePull.refusal(reference, e);
+                case NOT_FOUND, DENIED -> ImagePull.toEngineException(reference, e);
                 case UNAVAILABLE, INVALID -> EngineException.internal(String.valueOf(e.getMessage()), e);
             };
         } catch (IOException e) {
@@ -497,24 +497,24 @@ public final class Images {
 
     /** Gives an image another name. */
     public void tag(String source, String repository, String tag) {
-        Found found = store.find(source);
+        ResolvedImage found = store.find(source);
         Reference named = reference(repository);
         if (!named.digest().isEmpty()) {
             throw EngineException.invalid("refusing to create a tag with a digest reference");
         }
         Reference target = tag.isEmpty() ? named.orLatest() : tagged(named, tag);
         store.name(target.canonical(), found.target());
-        tell("tag", found, target.familiar());
+        emitEvent("tag", found, target.familiar());
     }
 
     /** Lists images, the newest first. */
     public List<ImageSummary> list(Filter filter, boolean sharedSize, boolean manifests) {
-        List<Found> all = store.all();
-        Predicate<Found> wanted = predicate(filter);
+        List<ResolvedImage> all = store.all();
+        Predicate<ResolvedImage> wanted = predicate(filter);
         Map<String, Integer> timesUsed = sharedSize ? timesUsed(all) : Map.of();
         List<User> containers = users.users();
         List<ImageSummary> summaries = new ArrayList<>();
-        for (Found found : all) {
+        for (ResolvedImage found : all) {
             if (!wanted.test(found)) {
                 continue;
             }
@@ -555,7 +555,7 @@ public final class Images {
     /** Returns the disk usage of all layers in bytes, counting shared layers once. */
     public long layerBytes() {
         Map<String, Long> bytes = new HashMap<>();
-        for (Found found : store.all()) {
+        for (ResolvedImage found : store.all()) {
             for (Variant variant : found.variants()) {
                 List<Long> sizes = store.layerBytes(variant);
                 List<String> chains = chains(variant);
@@ -574,14 +574,14 @@ public final class Images {
     private static List<String> chains(Variant variant) {
         List<String> chains = new ArrayList<>();
         for (int i = 1; i <= variant.config().diffIds().size(); i++) {
-            chains.add(Layers.chainId(variant.config().diffIds().subList(0, i)));
+            chains.add(LayerStore.chainId(variant.config().diffIds().subList(0, i)));
         }
         return chains;
     }
 
-    private static Map<String, Integer> timesUsed(List<Found> all) {
+    private static Map<String, Integer> timesUsed(List<ResolvedImage> all) {
         Map<String, Integer> times = new HashMap<>();
-        for (Found found : all) {
+        for (ResolvedImage found : all) {
             for (String chain : chains(found.variant())) {
                 times.merge(chain, 1, Integer::sum);
             }
@@ -600,17 +600,17 @@ public final class Images {
         return shared;
     }
 
-    private static List<String> tags(Found found) {
+    private static List<String> tags(ResolvedImage found) {
         return found.names().stream()
                 .filter(each -> !each.isDangling())
-                .map(Named::reference)
+                .map(NameRecord::reference)
                 .filter(each -> !each.tag().isEmpty())
                 .map(Reference::familiar)
                 .sorted()
                 .toList();
     }
 
-    private static List<String> shownTags(Found found, List<String> references) {
+    private static List<String> shownTags(ResolvedImage found, List<String> references) {
         if (references.isEmpty()) {
             return tags(found);
         }
@@ -619,17 +619,17 @@ public final class Images {
                 .toList();
     }
 
-    private static List<String> digests(Found found) {
+    private static List<String> digests(ResolvedImage found) {
         return found.names().stream()
                 .filter(each -> !each.isDangling())
-                .map(Named::reference)
+                .map(NameRecord::reference)
                 .filter(each -> !each.digest().isEmpty())
                 .map(Reference::familiar)
                 .sorted()
                 .toList();
     }
 
-    private Predicate<Found> predicate(Filter filter) {
+    private Predicate<ResolvedImage> predicate(Filter filter) {
         List<Instant> before = filter.before().stream()
                 .map(each -> created(store.find(each).variant().config()))
                 .toList();
@@ -648,11 +648,11 @@ public final class Images {
                     && filter.labels().stream().allMatch(each -> hasLabel(labels, each))
                     && filter.withoutLabels().stream().noneMatch(each -> hasLabel(labels, each))
                     && (filter.references().isEmpty()
-                            || filter.references().stream().anyMatch(pattern -> isCalled(found, pattern)));
+                            || filter.references().stream().anyMatch(pattern -> matchesReference(found, pattern)));
         };
     }
 
-    private static boolean isDangling(Found found) {
+    private static boolean isDangling(ResolvedImage found) {
         return tags(found).isEmpty() && digests(found).isEmpty();
     }
 
@@ -663,7 +663,7 @@ public final class Images {
                 : wanted.substring(equals + 1).equals(labels.get(wanted.substring(0, equals)));
     }
 
-    private static boolean isCalled(Found found, String pattern) {
+    private static boolean matchesReference(ResolvedImage found, String pattern) {
         return tags(found).stream().anyMatch(each -> matches(pattern, each))
                 || digests(found).stream().anyMatch(each -> matches(pattern, each));
     }
@@ -704,13 +704,13 @@ public final class Images {
 
     /** Returns everything of an image. */
     public ImageInspect inspect(String name, String platform, boolean manifests) {
-        Found found = store.find(name);
+        ResolvedImage found = store.find(name);
         Variant variant = ImageStore.forPlatform(found, name, platform);
         ImageConfig config = variant.config();
-        Platform runsOn = config.platform();
+        OciPlatform runsOn = config.platform();
         Instant tagged = found.names().stream()
                 .filter(each -> !each.isDangling())
-                .map(Named::updated)
+                .map(NameRecord::updated)
                 .max(Comparator.naturalOrder())
                 .orElse(Instant.EPOCH);
         ImageInspect.Builder inspect = ImageInspect.newBuilder()
@@ -751,7 +751,7 @@ public final class Images {
     private ManifestSummary manifest(ContentDescriptor descriptor) {
         ManifestSummary.Builder summary =
                 ManifestSummary.newBuilder().setId(descriptor.digest()).setTarget(record(descriptor));
-        if (Attestations.is(descriptor)) {
+        if (Attestations.isAttestation(descriptor)) {
             Optional<List<ContentDescriptor>> blobs = Attestations.blobs(store, descriptor);
             long size = blobs.map(all -> descriptor.size()
                             + all.stream().mapToLong(ContentDescriptor::size).sum())
@@ -803,7 +803,7 @@ public final class Images {
         return record.build();
     }
 
-    private static ImagePlatform record(Platform platform) {
+    private static ImagePlatform record(OciPlatform platform) {
         return ImagePlatform.newBuilder()
                 .setArchitecture(platform.architecture())
                 .setOs(platform.os())
@@ -815,7 +815,7 @@ public final class Images {
 
     /** Returns how an image was made, the last step first. */
     public List<ImageHistory> history(String name, String platform) {
-        Found found = store.find(name);
+        ResolvedImage found = store.find(name);
         Variant variant = ImageStore.forPlatform(found, name, platform);
         List<Long> sizes = store.layerBytes(variant);
         List<ImageHistory> steps = new ArrayList<>();
@@ -852,13 +852,13 @@ public final class Images {
      * @param force although a container that does not run needs it, or it has several names
      */
     public synchronized List<ImageDeletion> remove(String name, boolean force) {
-        Found found = store.find(name);
+        ResolvedImage found = store.find(name);
         List<ImageDeletion> done = new ArrayList<>();
-        Optional<Named> given = named(found, name);
+        Optional<NameRecord> given = named(found, name);
         String shortId = shortId(found.id());
         List<User> needing = using(found.variants(), users.users());
         if (given.isPresent()) {
-            List<Named> going = new ArrayList<>(List.of(given.get()));
+            List<NameRecord> going = new ArrayList<>(List.of(given.get()));
             going.addAll(orphanedDigests(found, given.get()));
             boolean last = found.names().stream().noneMatch(each -> !each.isDangling() && !going.contains(each));
             if (last && !force && !needing.isEmpty()) {
@@ -874,7 +874,7 @@ public final class Images {
             }
             return done;
         }
-        List<Named> shown =
+        List<NameRecord> shown =
                 found.names().stream().filter(each -> !each.isDangling()).toList();
         Set<String> repositories = new HashSet<>();
         shown.forEach(each -> repositories.add(each.reference().repository()));
@@ -900,7 +900,7 @@ public final class Images {
 
     /** Removes some platforms of an image; the image keeps its names and its digest unless no platform is left. */
     public synchronized List<ImageDeletion> removePlatforms(String name, List<String> platforms, boolean force) {
-        Found found = store.find(name);
+        ResolvedImage found = store.find(name);
         List<Variant> going = platforms.stream()
                 .map(platform -> ImageStore.forPlatform(found, name, platform))
                 .distinct()
@@ -919,9 +919,9 @@ public final class Images {
         }
         List<String> manifests =
                 going.stream().map(each -> each.manifest().digest()).toList();
-        store.release(found.target(), manifests);
+        store.removeManifests(found.target(), manifests);
         going.forEach(each ->
-                tell("delete", each.id(), each.id(), each.config().config().getLabelsMap()));
+                emitEvent("delete", each.id(), each.id(), each.config().config().getLabelsMap()));
         return manifests.stream()
                 .map(each -> ImageDeletion.newBuilder().setDeleted(each).build())
                 .toList();
@@ -933,7 +933,7 @@ public final class Images {
     }
 
     /** Returns the name that was given, unless it is an id. */
-    private static Optional<Named> named(Found found, String text) {
+    private static Optional<NameRecord> named(ResolvedImage found, String text) {
         try {
             String canonical = Reference.parse(text).orLatest().canonical();
             return found.names().stream()
@@ -945,12 +945,12 @@ public final class Images {
     }
 
     /** Returns the names with a digest that mean nothing any more without the last tag of their repository. */
-    private static List<Named> orphanedDigests(Found found, Named going) {
+    private static List<NameRecord> orphanedDigests(ResolvedImage found, NameRecord going) {
         Reference reference = going.reference();
         if (!reference.digest().isEmpty()) {
             return List.of();
         }
-        List<Named> same = found.names().stream()
+        List<NameRecord> same = found.names().stream()
                 .filter(each -> !each.isDangling()
                         && !each.equals(going)
                         && each.reference().repository().equals(reference.repository()))
@@ -958,24 +958,24 @@ public final class Images {
         return same.stream().allMatch(each -> each.reference().tag().isEmpty()) ? same : List.of();
     }
 
-    private void untag(Found found, List<Named> going, boolean keep, List<ImageDeletion> done) {
+    private void untag(ResolvedImage found, List<NameRecord> going, boolean keep, List<ImageDeletion> done) {
         if (keep) {
-            store.unname(going, true);
+            store.removeNames(going, true);
         }
-        for (Named each : going) {
+        for (NameRecord each : going) {
             if (!each.isDangling()) {
                 String familiar = each.reference().familiar();
                 done.add(ImageDeletion.newBuilder().setUntagged(familiar).build());
-                tell("untag", found, found.id());
+                emitEvent("untag", found, found.id());
             }
         }
     }
 
     /** Takes the last names away, and with them what nothing else needs. */
-    private void delete(Found found, List<Named> going, List<ImageDeletion> done) {
+    private void delete(ResolvedImage found, List<NameRecord> going, List<ImageDeletion> done) {
         Set<String> before = new HashSet<>();
         found.variants().forEach(each -> before.addAll(chains(each)));
-        store.unname(going, false);
+        store.removeNames(going, false);
         done.add(ImageDeletion.newBuilder().setDeleted(found.id()).build());
         Set<String> needed = new HashSet<>();
         store.all().forEach(each -> each.variants().forEach(variant -> needed.addAll(chains(variant))));
@@ -986,7 +986,7 @@ public final class Images {
                 done.add(ImageDeletion.newBuilder().setDeleted(chain).build());
             }
         }
-        tell("delete", found, found.id());
+        emitEvent("delete", found, found.id());
     }
 
     /**
@@ -996,7 +996,7 @@ public final class Images {
      */
     public ImagePruneReport prune(Filter filter) {
         boolean onlyDangling = filter.dangling().orElse(true);
-        Predicate<Found> wanted = predicate(new Filter(
+        Predicate<ResolvedImage> wanted = predicate(new Filter(
                 filter.before(),
                 filter.since(),
                 onlyDangling ? Optional.of(true) : Optional.empty(),
@@ -1006,7 +1006,7 @@ public final class Images {
                 filter.until()));
         ImagePruneReport.Builder report = ImagePruneReport.newBuilder();
         long before = layerBytes();
-        for (Found found : store.all()) {
+        for (ResolvedImage found : store.all()) {
             Set<String> ids = new HashSet<>();
             found.variants().forEach(each -> ids.add(each.id()));
             boolean needed = users.users().stream().anyMatch(each -> ids.contains(each.imageId()));
@@ -1035,14 +1035,14 @@ public final class Images {
      * @param platforms empty for all that are there
      */
     public void save(List<String> names, List<String> platforms, OutputStream out) throws IOException {
-        List<ImageArchives.Chosen> chosen = archives.choose(names, platforms);
+        List<ImageArchives.Selection> chosen = archives.select(names, platforms);
         archives.save(chosen, out);
-        chosen.forEach(each -> tell("save", each.found(), each.found().id()));
+        chosen.forEach(each -> emitEvent("save", each.found(), each.found().id()));
     }
 
     /** Finds out whether {@link #save} will find everything. */
-    public void requireAll(List<String> names, List<String> platforms) {
-        archives.choose(names, platforms);
+    public void requireSavable(List<String> names, List<String> platforms) {
+        archives.select(names, platforms);
     }
 
     /**
@@ -1053,7 +1053,7 @@ public final class Images {
     public void load(InputStream in, List<String> platforms, Consumer<ImageProgress> progress)
             throws InterruptedException {
         for (String loaded : archives.load(in, platforms, progress)) {
-            store.search(loaded).ifPresent(found -> tell("load", found, loaded));
+            store.search(loaded).ifPresent(found -> emitEvent("load", found, loaded));
         }
     }
 
@@ -1069,8 +1069,8 @@ public final class Images {
             throws InterruptedException {
         Optional<Reference> name = named(repository, tag);
         String id = archives.importFiles(in, name, platform, changes, message);
-        Found found = store.find(id);
-        tell("import", found, name.map(Reference::familiar).orElse(id));
+        ResolvedImage found = store.find(id);
+        emitEvent("import", found, name.map(Reference::familiar).orElse(id));
         return id;
     }
 }

@@ -3,7 +3,7 @@ package io.skep.image;
 import io.skep.common.MediaTypes;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageDocument;
-import io.skep.image.oci.Json;
+import io.skep.image.oci.OciJson;
 import java.util.List;
 import java.util.Map;
 
@@ -20,6 +20,6 @@ public record NewImage(Map<String, ?> configuration, List<ContentDescriptor> lay
 
     ImageDocument.Manifest manifest() {
         return new ImageDocument.Manifest(
-                ContentDescriptor.of(MediaTypes.OCI_CONFIG, Json.write(configuration)), layers);
+                ContentDescriptor.of(MediaTypes.OCI_CONFIG, OciJson.write(configuration)), layers);
     }
 }

@@ -2,15 +2,15 @@ package io.skep.image;
 
 import io.skep.common.Digests;
 import io.skep.common.EngineException;
-import io.skep.containerd.Contents;
+import io.skep.containerd.ContentStore;
 import io.skep.containerd.Lease;
+import io.skep.image.distribution.DistributionClient;
+import io.skep.image.distribution.RegistryCredentials;
+import io.skep.image.distribution.Repository;
+import io.skep.image.oci.ArtifactManifest;
 import io.skep.image.oci.ContentDescriptor;
-import io.skep.image.oci.Credentials;
 import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.Reference;
-import io.skep.image.oci.Registries;
-import io.skep.image.oci.RegistryDocument;
-import io.skep.image.oci.Repository;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -41,15 +41,15 @@ public final class RegistryStore {
     /** Stands for the cluster's registry where nodes ask each other for parts of images. */
     public static final String HOST = "localhost";
 
-    private static final String OF_REPOSITORY = "io.skep.registry/";
-    private static final String KEPT = "io.skep/registry";
+    private static final String REPOSITORY_LABEL = "io.skep.registry/";
+    private static final String LEASE_LABEL = "io.skep/registry";
     private static final String UPLOAD = "skep-registry-";
-    private static final Duration UPLOADS_TOGETHER = Duration.ofHours(12);
+    private static final Duration UPLOAD_LEASE_ROTATION = Duration.ofHours(12);
 
     private final ImageStore store;
-    private final Contents contents;
-    private final Registries registries;
-    private final ImageTransfers transfers;
+    private final ContentStore contents;
+    private final DistributionClient registries;
+    private final BlobDownloader transfers;
     private final InstantSource clock;
 
     /** When each manifest came, by repository@digest; null until it is read from containerd. */
@@ -69,44 +69,44 @@ public final class RegistryStore {
     @FunctionalInterface
     public interface Peers {
         /** Begins to read a content of a repository, from an offset on. */
-        InputStream open(Part part) throws IOException, InterruptedException;
+        InputStream open(BlobRequest part) throws IOException, InterruptedException;
     }
 
     /** A request for a blob of a repository, starting at an offset. */
-    public record Part(String repository, String digest, long offset) {}
+    public record BlobRequest(String repository, String digest, long offset) {}
 
     /**
      * A stored manifest.
      *
      * @param totalBytes the size of the manifest and everything that it references
      */
-    public record Stored(ContentDescriptor content, RegistryDocument document, long totalBytes) {}
+    public record StoredManifest(ContentDescriptor content, ArtifactManifest document, long totalBytes) {}
 
-    RegistryStore(ImageStore store, Registries registries, InstantSource clock) {
+    RegistryStore(ImageStore store, DistributionClient registries, InstantSource clock) {
         this.store = store;
         this.contents = store.contents();
         this.registries = registries;
-        this.transfers = new ImageTransfers(contents, registries.settings());
+        this.transfers = new BlobDownloader(contents, registries.settings());
         this.clock = clock;
     }
 
     /** Takes note of who else keeps what is in the registry. */
-    public void peers(Peers others) {
+    public void setPeers(Peers others) {
         peers = others;
     }
 
     /** Whether an image that a node asks for is one of the cluster's registry. */
-    static boolean isMeant(Reference image) {
+    static boolean isClusterRegistry(Reference image) {
         String domain = image.domain();
         String host = domain.indexOf(':') < 0 ? domain : domain.substring(0, domain.indexOf(':'));
         return host.equals(HOST) || host.equals("127.0.0.1");
     }
 
     /** Whether an image, as a task names it, is in a repository of the cluster's registry. */
-    public static boolean isIn(String image, String repository) {
+    public static boolean isInRepository(String image, String repository) {
         try {
             Reference name = Reference.parse(image);
-            return isMeant(name) && name.path().equals(repository);
+            return isClusterRegistry(name) && name.path().equals(repository);
         } catch (IllegalArgumentException _) {
             return false;
         }
@@ -124,7 +124,7 @@ public final class RegistryStore {
         Map<String, Instant> known = kept;
         if (known == null) {
             known = new HashMap<>();
-            for (String key : Lease.labelled(store.containerd(), KEPT).values()) {
+            for (String key : Lease.findByLabel(store.containerd(), LEASE_LABEL).values()) {
                 known.put(key, Instant.EPOCH);
             }
             kept = known;
@@ -139,7 +139,7 @@ public final class RegistryStore {
     }
 
     /** Whether anything of a repository is kept. */
-    synchronized boolean hasAny(String repository) {
+    synchronized boolean hasRepository(String repository) {
         return all().keySet().stream().anyMatch(key -> key.startsWith(repository + "@"));
     }
 
@@ -151,16 +151,16 @@ public final class RegistryStore {
     }
 
     /** Begins an upload. */
-    public Upload begin(String repository) throws IOException, InterruptedException {
+    public Upload startUpload(String repository) throws IOException, InterruptedException {
         Upload upload = new Upload(repository, UUID.randomUUID().toString());
         var _ = append(upload, 0, InputStream.nullInputStream());
         return upload;
     }
 
-    private synchronized Lease uploads() {
+    private synchronized Lease uploadLease() {
         Lease lease = uploads;
         Instant now = clock.instant();
-        if (lease == null || now.isAfter(uploadsSince.plus(UPLOADS_TOGETHER))) {
+        if (lease == null || now.isAfter(uploadsSince.plus(UPLOAD_LEASE_ROTATION))) {
             lease = store.lease("registry uploads " + now);
             uploads = lease;
             uploadsSince = now;
@@ -169,8 +169,8 @@ public final class RegistryStore {
     }
 
     /** Returns how much of an upload is there; nothing if it is unknown, finished or aborted. */
-    public Optional<Long> uploaded(Upload upload) {
-        return contents.upload(upload.reference());
+    public Optional<Long> uploadedBytes(Upload upload) {
+        return contents.findUpload(upload.reference());
     }
 
     /**
@@ -180,10 +180,10 @@ public final class RegistryStore {
      */
     public long append(Upload upload, long offset, InputStream in) throws IOException, InterruptedException {
         try {
-            return contents.append(upload.reference(), offset, in, uploads());
+            return contents.append(upload.reference(), offset, in, uploadLease());
         } catch (IOException | RuntimeException e) {
             try {
-                abort(upload);
+                abortUpload(upload);
             } catch (RuntimeException left) {
                 // Its lease ends within a day.
                 e.addSuppressed(left);
@@ -192,7 +192,7 @@ public final class RegistryStore {
         }
     }
 
-    public void abort(Upload upload) {
+    public void abortUpload(Upload upload) {
         contents.abort(upload.reference());
     }
 
@@ -201,9 +201,9 @@ public final class RegistryStore {
      *
      * @throws IOException when it is not what the digest says
      */
-    public void finish(Upload upload, String digest) throws IOException, InterruptedException {
-        contents.commit(upload.reference(), digest, uploads());
-        contents.label(digest, Map.of(OF_REPOSITORY + upload.repository(), "1"));
+    public void commitUpload(Upload upload, String digest) throws IOException, InterruptedException {
+        contents.commit(upload.reference(), digest, uploadLease());
+        contents.label(digest, Map.of(REPOSITORY_LABEL + upload.repository(), "1"));
     }
 
     /** Lets a repository have what is in another one; returns whether it was there. */
@@ -211,18 +211,18 @@ public final class RegistryStore {
         if (size(from, digest).isEmpty()) {
             return false;
         }
-        uploads().keep(digest);
+        uploadLease().addContent(digest);
         if (!contents.has(digest)) {
             return false;
         }
-        contents.label(digest, Map.of(OF_REPOSITORY + repository, "1"));
+        contents.label(digest, Map.of(REPOSITORY_LABEL + repository, "1"));
         return true;
     }
 
     /** Returns the size of a content, if it is here and in the repository. */
     public Optional<Long> size(String repository, String digest) {
         return contents.info(digest)
-                .filter(info -> info.getLabelsMap().containsKey(OF_REPOSITORY + repository))
+                .filter(info -> info.getLabelsMap().containsKey(REPOSITORY_LABEL + repository))
                 .map(info -> info.getSize());
     }
 
@@ -232,7 +232,7 @@ public final class RegistryStore {
             return "";
         }
         try {
-            return RegistryDocument.parse("", contents.read(digest, ImageDocument.BYTES_MAX))
+            return ArtifactManifest.parse("", contents.read(digest, ImageDocument.BYTES_MAX))
                     .mediaType();
         } catch (IOException e) {
             throw EngineException.internal(String.valueOf(e.getMessage()), e);
@@ -241,7 +241,7 @@ public final class RegistryStore {
 
     /** Writes some bytes of a content that is here. */
     public void copy(String digest, long offset, long length, OutputStream out) throws IOException {
-        contents.copyPart(digest, offset, length, out);
+        contents.copyRange(digest, offset, length, out);
     }
 
     /** Returns a manifest; one that is not here yet comes from another node. */
@@ -260,7 +260,7 @@ public final class RegistryStore {
 
     /** Begins to read a content that another node has. */
     public InputStream open(String repository, String digest, long offset) throws IOException, InterruptedException {
-        return peers.open(new Part(repository, digest, offset));
+        return peers.open(new BlobRequest(repository, digest, offset));
     }
 
     /**
@@ -268,24 +268,24 @@ public final class RegistryStore {
      *
      * @throws EngineException NOT_FOUND when one of them is not
      */
-    public Stored keep(String repository, RegistryDocument document, byte[] bytes)
+    public StoredManifest putManifest(String repository, ArtifactManifest document, byte[] bytes)
             throws IOException, InterruptedException {
-        return keep(repository, document, bytes, false);
+        return putManifest(repository, document, bytes, false);
     }
 
     /** @param sparse whether an index is kept without its manifests */
-    private Stored keep(String repository, RegistryDocument document, byte[] bytes, boolean sparse)
+    private StoredManifest putManifest(String repository, ArtifactManifest document, byte[] bytes, boolean sparse)
             throws IOException, InterruptedException {
         List<ContentDescriptor> manifests = sparse ? List.of() : document.manifests();
         ContentDescriptor content = ContentDescriptor.of(document.mediaType(), bytes);
         String key = key(repository, content.digest());
-        Lease lease = Lease.permanent(store.containerd(), leaseId(key), Map.of(KEPT, key));
+        Lease lease = Lease.permanent(store.containerd(), leaseId(key), Map.of(LEASE_LABEL, key));
         List<ContentDescriptor> parts =
                 Stream.concat(document.blobs().stream(), manifests.stream()).toList();
         boolean whole = false;
         try {
             for (ContentDescriptor part : parts) {
-                lease.keep(part.digest());
+                lease.addContent(part.digest());
                 if (size(repository, part.digest()).isEmpty()) {
                     throw EngineException.notFound("manifest references " + part.digest()
                             + ", which has not been pushed to repository " + repository);
@@ -295,7 +295,7 @@ public final class RegistryStore {
             for (int i = 0; i < parts.size(); i++) {
                 labels.put(ImageStore.REFERS_TO_CONTENT + i, parts.get(i).digest());
             }
-            labels.put(OF_REPOSITORY + repository, "1");
+            labels.put(REPOSITORY_LABEL + repository, "1");
             store.store(content, bytes, labels, lease);
             synchronized (this) {
                 all().put(key, clock.instant());
@@ -303,7 +303,7 @@ public final class RegistryStore {
             whole = true;
         } finally {
             if (!whole && !manifests().containsKey(key)) {
-                lease.end(false);
+                lease.release(false);
             }
         }
         long total = bytes.length;
@@ -313,13 +313,13 @@ public final class RegistryStore {
         for (ContentDescriptor part : manifests) {
             total += bytesOf(part);
         }
-        return new Stored(content, document, total);
+        return new StoredManifest(content, document, total);
     }
 
     private long bytesOf(ContentDescriptor manifest) throws IOException {
         byte[] bytes = contents.read(manifest.digest(), ImageDocument.BYTES_MAX);
         return bytes.length
-                + RegistryDocument.parse(manifest.mediaType(), bytes).blobs().stream()
+                + ArtifactManifest.parse(manifest.mediaType(), bytes).blobs().stream()
                         .mapToLong(ContentDescriptor::size)
                         .sum();
     }
@@ -334,7 +334,7 @@ public final class RegistryStore {
             return;
         }
         byte[] bytes = manifest(repository, digest);
-        RegistryDocument document = RegistryDocument.parse("", bytes);
+        ArtifactManifest document = ArtifactManifest.parse("", bytes);
         if (!sparse) {
             for (ContentDescriptor manifest : document.manifests()) {
                 fetch(repository, manifest.digest(), false);
@@ -344,7 +344,7 @@ public final class RegistryStore {
                 repository,
                 document,
                 (part, offset) -> new Repository.Download(open(repository, part, offset), offset));
-        var _ = keep(repository, document, bytes, sparse);
+        var _ = putManifest(repository, document, bytes, sparse);
     }
 
     /** Whether the blobs of a manifest are on disk; checked once for one that was stored before this process began. */
@@ -358,7 +358,7 @@ public final class RegistryStore {
         boolean complete;
         try {
             complete = size(repository, digest).isPresent()
-                    && RegistryDocument.parse("", contents.read(digest, ImageDocument.BYTES_MAX)).blobs().stream()
+                    && ArtifactManifest.parse("", contents.read(digest, ImageDocument.BYTES_MAX)).blobs().stream()
                             .allMatch(blob -> size(repository, blob.digest()).isPresent());
         } catch (IOException _) {
             complete = false;
@@ -373,32 +373,32 @@ public final class RegistryStore {
 
     /** Returns a repository outside, as anybody may read it; nothing is asked yet. */
     public Repository upstream(Reference name) {
-        return registries.forPull(name, Credentials.NONE);
+        return registries.forPull(name, RegistryCredentials.NONE);
     }
 
     /** Returns a manifest of a registry outside. It is resolved with HEAD, and fetched only if there is no copy. */
-    public Repository.Document resolve(String repository, Repository upstream, String reference)
+    public Repository.RawManifest resolve(String repository, Repository upstream, String reference)
             throws IOException, InterruptedException {
-        Optional<Repository.Document> copy = upstream.head(reference)
+        Optional<Repository.RawManifest> copy = upstream.head(reference)
                 .filter(head -> size(repository, head.digest()).isPresent())
-                .flatMap(store::stored);
-        return copy.isPresent() ? copy.get() : upstream.document(reference);
+                .flatMap(store::storedManifest);
+        return copy.isPresent() ? copy.get() : upstream.getManifest(reference);
     }
 
     /** Keeps a manifest of a registry outside with its layers, an index without its manifests. */
-    public Stored pull(String repository, Repository upstream, Repository.Document manifest)
+    public StoredManifest cacheUpstream(String repository, Repository upstream, Repository.RawManifest manifest)
             throws IOException, InterruptedException {
         byte[] bytes = manifest.bytes().toByteArray();
-        RegistryDocument document = RegistryDocument.parse(manifest.descriptor().mediaType(), bytes);
+        ArtifactManifest document = ArtifactManifest.parse(manifest.descriptor().mediaType(), bytes);
         fetchBlobs(repository, document, upstream::download);
-        return keep(repository, document, bytes, true);
+        return putManifest(repository, document, bytes, true);
     }
 
-    private void fetchBlobs(String repository, RegistryDocument document, ContentSource source)
+    private void fetchBlobs(String repository, ArtifactManifest document, BlobSource source)
             throws IOException, InterruptedException {
-        Map<String, String> label = Map.of(OF_REPOSITORY + repository, "1");
+        Map<String, String> label = Map.of(REPOSITORY_LABEL + repository, "1");
         for (ContentDescriptor blob : document.blobs()) {
-            var _ = transfers.fetch(source, blob, label, uploads(), at -> {}, text -> {});
+            var _ = transfers.fetch(source, blob, label, uploadLease(), at -> {}, text -> {});
             contents.label(blob.digest(), label);
         }
     }
@@ -415,6 +415,6 @@ public final class RegistryStore {
                 return goes;
             });
         }
-        gone.forEach(key -> Lease.end(store.containerd(), leaseId(key)));
+        gone.forEach(key -> Lease.release(store.containerd(), leaseId(key)));
     }
 }

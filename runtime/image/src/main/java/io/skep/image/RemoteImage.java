@@ -1,22 +1,22 @@
 package io.skep.image;
 
 import io.skep.containerd.Lease;
+import io.skep.image.distribution.Repository.Download;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageConfig;
 import io.skep.image.oci.ImageDocument;
-import io.skep.image.oci.Json;
-import io.skep.image.oci.Repository.Download;
+import io.skep.image.oci.OciJson;
 import java.io.IOException;
 import java.util.List;
 
 /** An image in a registry or on other nodes whose layers are fetched on demand. */
 public final class RemoteImage implements AutoCloseable {
     private final ImageStore store;
-    private final ImageTransfers transfers;
-    private final SharedImage image;
+    private final BlobDownloader transfers;
+    private final ImageFetcher image;
     private final ImageDocument.Manifest manifest;
 
-    RemoteImage(ImageStore store, ImageTransfers transfers, SharedImage image, ImageDocument.Manifest manifest) {
+    RemoteImage(ImageStore store, BlobDownloader transfers, ImageFetcher image, ImageDocument.Manifest manifest) {
         this.store = store;
         this.transfers = transfers;
         this.image = image;
@@ -24,13 +24,13 @@ public final class RemoteImage implements AutoCloseable {
     }
 
     /** Reads the configuration, which is not kept. */
-    public Json document() throws IOException, InterruptedException {
+    public OciJson config() throws IOException, InterruptedException {
         String digest = manifest.config().digest();
         if (store.contents().has(digest)) {
-            return Json.parse(store.contents().read(digest, ImageConfig.BYTES_MAX));
+            return OciJson.parse(store.contents().read(digest, ImageConfig.BYTES_MAX));
         }
         try (Download download = image.download(digest, 0)) {
-            return Json.parse(download.in().readNBytes(ImageConfig.BYTES_MAX));
+            return OciJson.parse(download.in().readNBytes(ImageConfig.BYTES_MAX));
         }
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.EngineException;
 import io.skep.containerd.ContainerdFixture;
-import io.skep.containerd.Layers;
+import io.skep.containerd.LayerStore;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -43,10 +43,10 @@ final class ImageArchivesPropertiesTest {
 
     /** It is loaded, or refused with a reason, and nothing else. */
     @Property(tries = 60, seed = "1")
-    void noBytesDoMoreThanBeRefused(@ForAll("damaged") byte[] archive) throws InterruptedException {
+    void loadsOrRejectsCorruptArchives(@ForAll("damaged") byte[] archive) throws InterruptedException {
         ContainerdFixture containerd = Objects.requireNonNull(fixture);
         ImageStore store = new ImageStore(
-                containerd.containerd, new Layers(containerd.containerd, "overlayfs"), InstantSource.system());
+                containerd.containerd, new LayerStore(containerd.containerd, "overlayfs"), InstantSource.system());
         ImageArchives archives = new ImageArchives(store, InstantSource.system());
         try {
             assertThat(archives.load(new ByteArrayInputStream(archive), List.of(), told -> {}))
@@ -60,7 +60,7 @@ final class ImageArchivesPropertiesTest {
     /** An archive of either form with some bytes cut out and others in their place. */
     @Provide
     Arbitrary<byte[]> damaged() {
-        TestImages.Parts image = TestImages.image(TestImages.layer("one", 100));
+        TestImages.TestImage image = TestImages.image(TestImages.layer("one", 100));
         byte[] legacy = TestImages.legacyArchive(image, "docker.io/library/some:1");
         byte[] layout = TestImages.layout("docker.io/library/some:1", Map.of("amd64", image));
         Arbitrary<byte[]> pieces = Arbitraries.bytes().array(byte[].class).ofMaxSize(4);

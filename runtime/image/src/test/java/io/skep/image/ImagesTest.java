@@ -11,7 +11,7 @@ import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.ContainerdFixture;
-import io.skep.containerd.Layers;
+import io.skep.containerd.LayerStore;
 import io.skep.containerd.Tar;
 import io.skep.containerd.leases.DeleteRequest;
 import io.skep.containerd.leases.ListRequest;
@@ -19,12 +19,12 @@ import io.skep.engine.record.ImageDeletion;
 import io.skep.engine.record.ImageInspect;
 import io.skep.engine.record.ImageSummary;
 import io.skep.image.ImageUsers.User;
+import io.skep.image.distribution.DistributionClient;
+import io.skep.image.distribution.RegistryCredentials;
+import io.skep.image.distribution.RegistrySettings;
+import io.skep.image.distribution.Repository;
 import io.skep.image.oci.ContentDescriptor;
-import io.skep.image.oci.Credentials;
 import io.skep.image.oci.Reference;
-import io.skep.image.oci.Registries;
-import io.skep.image.oci.RegistrySettings;
-import io.skep.image.oci.Repository;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -84,8 +84,9 @@ final class ImagesTest {
     }
 
     @BeforeEach
-    void begin() {
-        store = new ImageStore(fixture.containerd, new Layers(fixture.containerd, "overlayfs"), InstantSource.system());
+    void setUp() {
+        store = new ImageStore(
+                fixture.containerd, new LayerStore(fixture.containerd, "overlayfs"), InstantSource.system());
         images = images(store, List.of());
     }
 
@@ -105,11 +106,16 @@ final class ImagesTest {
                 Duration.ofMillis(10),
                 Duration.ofSeconds(20));
         return new Images(
-                from, () -> users, new Registries(settings, Map.of()), peers, InstantSource.system(), events::add);
+                from,
+                () -> users,
+                new DistributionClient(settings, Map.of()),
+                peers,
+                InstantSource.system(),
+                events::add);
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         users.clear();
         registry.fault = (exchange, body) -> false;
         registry.requests.clear();
@@ -117,7 +123,7 @@ final class ImagesTest {
             images.remove(each.getId(), true);
         }
         // Ending the last lease makes containerd collect at once.
-        store.lease("end").endAll("end", true);
+        store.lease("end").releaseAll("end", true);
         fixture.containerd
                 .leases()
                 .list(ListRequest.getDefaultInstance())
@@ -167,7 +173,7 @@ final class ImagesTest {
     }
 
     /** Puts an image into the registry and takes it away here. */
-    private String published(String name, TestImages.Parts image) throws InterruptedException {
+    private String published(String name, TestImages.TestImage image) throws InterruptedException {
         load(TestImages.legacyArchive(image, name));
         push(name, "");
         String digest = images.inspect(name, "", false).getRepoDigests(0);
@@ -210,9 +216,9 @@ final class ImagesTest {
     }
 
     @Test
-    void anImageIsLoadedPushedRemovedAndPulled() throws Exception {
+    void loadsPushesRemovesAndPullsImage() throws Exception {
         byte[] base = TestImages.layer("bin/base", 5000);
-        TestImages.Parts image = TestImages.image(base, TestImages.layer("bin/top", 700));
+        TestImages.TestImage image = TestImages.image(base, TestImages.layer("bin/top", 700));
         String name = registry.address + "/hive/bee:one";
         assertThat(load(TestImages.legacyArchive(image, name))).containsExactly("Loaded image: " + name + "\n");
         assertThat(images.inspect(name, "", false).getId()).isEqualTo(image.id());
@@ -246,14 +252,14 @@ final class ImagesTest {
         assertThat(images.inspect(image.id().substring(7, 19), "", false).getId())
                 .isEqualTo(image.id());
         assertThat(store.require(name, "").chainId())
-                .isEqualTo(Layers.chainId(inspect.getRootFs().getLayersList()));
+                .isEqualTo(LayerStore.chainId(inspect.getRootFs().getLayersList()));
         assertThat(leases()).isZero();
         assertThat(actions()).containsExactly("load", "push", "push", "untag", "untag", "delete", "pull", "pull");
     }
 
     @Test
-    void anIndexWithAnAttestationSurvivesEveryOperation() throws Exception {
-        TestImages.Parts image = TestImages.image(TestImages.layer("attested", 10));
+    void preservesAttestationsInEveryOperation() throws Exception {
+        TestImages.TestImage image = TestImages.image(TestImages.layer("attested", 10));
         String name = registry.address + "/attested:1";
         load(TestImages.layout(name, Map.of("amd64", image), true));
         String digest = target(name);
@@ -269,7 +275,7 @@ final class ImagesTest {
         byte[] saved = save(name);
         images.remove(name, true);
         load(saved);
-        store.lease("collect").end(true);
+        store.lease("collect").release(true);
         assertThat(available(name)).containsExactly("image true", "attestation true");
         images.tag(name, registry.address + "/copy", "1");
         assertThat(push(registry.address + "/copy", "1"))
@@ -278,10 +284,10 @@ final class ImagesTest {
 
         String unpushed = registry.address + "/unpushed:1";
         images.tag(name, unpushed, "");
-        OtherNodes others = new OtherNodes();
-        others.take(images.shared(), unpushed, "");
+        FakeImagePeers others = new FakeImagePeers();
+        others.copyFrom(images.peerBlobs(), unpushed, "");
         for (String part : store.contents().sizes().keySet()) {
-            others.take(images.shared(), unpushed, part);
+            others.copyFrom(images.peerBlobs(), unpushed, part);
         }
         images.remove(image.id(), true);
         images = images(store, List.of(), others);
@@ -291,8 +297,8 @@ final class ImagesTest {
     }
 
     @Test
-    void anIndexThatLacksAPlatformIsPushedWithANotice() throws Exception {
-        Map<String, TestImages.Parts> both = new LinkedHashMap<>();
+    void pushesIncompleteIndexWithNotice() throws Exception {
+        Map<String, TestImages.TestImage> both = new LinkedHashMap<>();
         both.put("arm64", TestImages.image("arm64", "2026-01-02T03:04:05Z", Map.of(), TestImages.layer("arm", 10)));
         both.put("amd64", TestImages.image(TestImages.layer("amd", 10)));
         String name = registry.address + "/partial:1";
@@ -313,12 +319,12 @@ final class ImagesTest {
 
         images.remove(name, true);
         images.load(new ByteArrayInputStream(archive), List.of("linux/amd64"), _ -> {});
-        store.lease("collect").end(true);
+        store.lease("collect").release(true);
         assertThat(available(name)).isEqualTo(onlyAmd);
     }
 
     @Test
-    void aStoredManifestIsNotFetchedAgain() throws Exception {
+    void doesNotRefetchStoredManifest() throws Exception {
         String name = registry.faulty + "/counted:1";
         load(TestImages.layout(name, Map.of("amd64", TestImages.image(TestImages.layer("counted", 10))), true));
         push(name, "");
@@ -338,7 +344,7 @@ final class ImagesTest {
 
         RegistryStore cache = images.registry();
         Repository upstream = cache.upstream(Reference.parse(name));
-        cache.pull("cache/counted", upstream, cache.resolve("cache/counted", upstream, "1"));
+        cache.cacheUpstream("cache/counted", upstream, cache.resolve("cache/counted", upstream, "1"));
         registry.requests.clear();
         assertThat(cache.resolve("cache/counted", upstream, "1").descriptor().digest())
                 .isEqualTo(target(name));
@@ -346,26 +352,27 @@ final class ImagesTest {
     }
 
     @Test
-    void whatOtherNodesHaveComesFromThem() throws Exception {
-        TestImages.Parts image = TestImages.image(
+    void prefersBlobsFromPeers() throws Exception {
+        TestImages.TestImage image = TestImages.image(
                 TestImages.layer("one", 100), TestImages.layer("two", LARGE_BYTES), TestImages.layer("three", 100));
         String name = registry.faulty + "/hive/shared:1";
         load(TestImages.legacyArchive(image, name));
         push(name, "");
-        List<String> layers = images.parts(name, "").layers().stream()
+        List<String> layers = images.components(name, "").layers().stream()
                 .map(ContentDescriptor::digest)
                 .toList();
-        OtherNodes others = new OtherNodes();
+        FakeImagePeers others = new FakeImagePeers();
         for (String digest : List.of(target(name), image.id(), layers.get(0), layers.get(1))) {
-            others.take(images.shared(), name, digest);
+            others.copyFrom(images.peerBlobs(), name, digest);
         }
-        assertThat(images.shared().hasAny(registry.faulty + "/hive/shared:2")).isTrue();
-        assertThat(images.shared().find(registry.faulty + "/hive/other:1", layers.get(0)))
+        assertThat(images.peerBlobs().hasRepository(registry.faulty + "/hive/shared:2"))
+                .isTrue();
+        assertThat(images.peerBlobs().find(registry.faulty + "/hive/other:1", layers.get(0)))
                 .isEmpty();
         images.remove(name, true);
         registry.requests.clear();
 
-        others.damage(layers.get(0));
+        others.corrupt(layers.get(0));
         images = images(store, List.of(), others);
         pull(name);
         assertThat(images.inspect(name, "", false).getId()).isEqualTo(image.id());
@@ -379,15 +386,15 @@ final class ImagesTest {
     }
 
     @Test
-    void anImageThatNoRegistryHasComesFromAnotherNode() throws Exception {
-        TestImages.Parts old = TestImages.image(TestImages.layer("old", 100));
-        TestImages.Parts built = TestImages.image(TestImages.layer("built", 100));
+    void pullsUnpublishedImageFromPeer() throws Exception {
+        TestImages.TestImage old = TestImages.image(TestImages.layer("old", 100));
+        TestImages.TestImage built = TestImages.image(TestImages.layer("built", 100));
         String name = registry.address + "/hive/built:1";
         load(TestImages.legacyArchive(built, name));
-        OtherNodes others = new OtherNodes();
+        FakeImagePeers others = new FakeImagePeers();
         for (String digest : List.of(
-                "", built.id(), images.parts(name, "").layers().getFirst().digest())) {
-            others.take(images.shared(), name, digest);
+                "", built.id(), images.components(name, "").layers().getFirst().digest())) {
+            others.copyFrom(images.peerBlobs(), name, digest);
         }
         images.remove(name, true);
         images = images(store, List.of(), others);
@@ -402,8 +409,8 @@ final class ImagesTest {
     }
 
     @Test
-    void whatIsSavedCanBeLoadedByUsInEveryPacking() throws Exception {
-        Map<String, TestImages.Parts> both = new LinkedHashMap<>();
+    void loadsSavedArchiveInEveryCompression() throws Exception {
+        Map<String, TestImages.TestImage> both = new LinkedHashMap<>();
         both.put("arm64", TestImages.image("arm64", "2026-01-02T03:04:05Z", Map.of(), TestImages.layer("arm", 10)));
         both.put("amd64", TestImages.image(TestImages.layer("amd", 10)));
         load(TestImages.layout("docker.io/library/both:1", both));
@@ -448,8 +455,8 @@ final class ImagesTest {
     }
 
     @Test
-    void thePlatformThatIsAskedForIsPulledFromAnIndex() throws Exception {
-        Map<String, TestImages.Parts> both = new LinkedHashMap<>();
+    void pullsRequestedPlatformFromIndex() throws Exception {
+        Map<String, TestImages.TestImage> both = new LinkedHashMap<>();
         both.put("arm64", TestImages.image("arm64", "2026-01-02T03:04:05Z", Map.of(), TestImages.layer("arm", 10)));
         both.put("amd64", TestImages.image(TestImages.layer("amd", 10)));
         String name = registry.address + "/both:1";
@@ -476,9 +483,9 @@ final class ImagesTest {
     }
 
     @Test
-    void namesMoveAndTheOldImageDangles() throws Exception {
-        TestImages.Parts one = TestImages.image(TestImages.layer("one", 10));
-        TestImages.Parts two = TestImages.image(TestImages.layer("two", 10));
+    void retaggingLeavesDanglingImage() throws Exception {
+        TestImages.TestImage one = TestImages.image(TestImages.layer("one", 10));
+        TestImages.TestImage two = TestImages.image(TestImages.layer("two", 10));
         load(TestImages.legacyArchive(one, "bee:1"));
         images.tag("bee:1", "hive/other", "2");
         load(TestImages.legacyArchive(two, "bee:1"));
@@ -497,8 +504,8 @@ final class ImagesTest {
     }
 
     @Test
-    void whatIsNeededIsNotRemoved() throws Exception {
-        TestImages.Parts image = TestImages.image(TestImages.layer("one", 10));
+    void doesNotRemoveImageInUse() throws Exception {
+        TestImages.TestImage image = TestImages.image(TestImages.layer("one", 10));
         load(TestImages.legacyArchive(image, "bee:1", "wasp:1"));
         String id = image.id().substring(7, 19);
         assertThatThrownBy(() -> images.remove(id, false))
@@ -524,7 +531,7 @@ final class ImagesTest {
     }
 
     @Test
-    void filesAreImported() throws Exception {
+    void importsFileSystemArchive() throws Exception {
         byte[] files = new Tar().file("etc/hello", "hello").bytes();
         String id = images.importFiles(
                 new ByteArrayInputStream(TestImages.gzip(files)),
@@ -546,7 +553,7 @@ final class ImagesTest {
     }
 
     @Test
-    void aDownloadThatBreaksOffIsTakenUpWhereItBroke() throws Exception {
+    void resumesInterruptedDownload() throws Exception {
         String name = registry.faulty + "/broken:1";
         published(name, TestImages.image(TestImages.layer("large", LARGE_BYTES)));
         registry.requests.clear();
@@ -567,7 +574,7 @@ final class ImagesTest {
     }
 
     @Test
-    void whatIsNotWhatItsDigestSaysIsRefused() throws Exception {
+    void rejectsDigestMismatch() throws Exception {
         String name = registry.faulty + "/wrong:1";
         published(name, TestImages.image(TestImages.layer("large", LARGE_BYTES)));
         registry.fault = (exchange, body) -> {
@@ -601,7 +608,7 @@ final class ImagesTest {
     }
 
     @Test
-    void aRegistryThatFailsIsAskedAgainAndThenGivenUp() throws Exception {
+    void retriesFailingRegistryUpToLimit() throws Exception {
         String name = registry.faulty + "/failing:1";
         published(name, TestImages.image(TestImages.layer("small", 100)));
         List<Integer> left = new CopyOnWriteArrayList<>(List.of(1, 2));
@@ -631,7 +638,7 @@ final class ImagesTest {
     }
 
     @Test
-    void anEngineThatDiedInAPullLosesNothingAndKeepsNothing() throws Exception {
+    void resumesPullAfterEngineCrashWithoutLeaks() throws Exception {
         String name = registry.faulty + "/died:1";
         byte[] layer = TestImages.layer("large", LARGE_BYTES);
         String large = Digests.of(layer);
@@ -654,7 +661,7 @@ final class ImagesTest {
         };
         // The connection to containerd goes without a word, as that of a killed engine.
         Containerd dying = new Containerd(fixture.process.socket(), "skep-test", fixture.loops);
-        ImageStore dyingStore = new ImageStore(dying, new Layers(dying, "overlayfs"), InstantSource.system());
+        ImageStore dyingStore = new ImageStore(dying, new LayerStore(dying, "overlayfs"), InstantSource.system());
         Images dyingImages = images(dyingStore, List.of());
         CompletableFuture<Void> pull = CompletableFuture.runAsync(() -> {
             try {
@@ -664,7 +671,7 @@ final class ImagesTest {
             }
         });
         assertThat(stalled.await(60, TimeUnit.SECONDS)).isTrue();
-        while (store.contents().uploaded("skep-" + large) < (2 << 20)) {
+        while (store.contents().uploadedBytes("skep-" + large) < (2 << 20)) {
             Thread.onSpinWait();
         }
         dying.close();
@@ -698,7 +705,7 @@ final class ImagesTest {
     }
 
     @Test
-    void aKilledContainerdEndsAPullAndTheNextOneSucceeds() throws Exception {
+    void recoversFromContainerdKillDuringPull() throws Exception {
         String name = registry.faulty + "/killed:1";
         published(name, TestImages.image(TestImages.layer("large", LARGE_BYTES)));
         List<Integer> left = new CopyOnWriteArrayList<>(List.of(1));
@@ -710,7 +717,7 @@ final class ImagesTest {
             exchange.sendResponseHeaders(200, body.length);
             exchange.getResponseBody().write(body, 0, 2 << 20);
             exchange.getResponseBody().flush();
-            ProcessHandle.of(Long.parseLong(Files.readString(fixture.folder.resolve("run/containerd/containerd.pid"))
+            ProcessHandle.of(Long.parseLong(Files.readString(fixture.directory.resolve("run/containerd/containerd.pid"))
                             .strip()))
                     .orElseThrow()
                     .destroyForcibly();
@@ -728,8 +735,8 @@ final class ImagesTest {
     }
 
     @Test
-    void archivesThatLieAreRefusedAndLeaveNothing() throws Exception {
-        TestImages.Parts image = TestImages.image(TestImages.layer("one", 1000));
+    void rejectsInconsistentArchivesWithoutLeaks() throws Exception {
+        TestImages.TestImage image = TestImages.image(TestImages.layer("one", 1000));
         byte[] archive = TestImages.legacyArchive(image, "bad:1");
         byte[] cut = Arrays.copyOf(archive, 1500);
         assertThatThrownBy(() -> load(cut)).isInstanceOf(EngineException.class);
@@ -752,9 +759,9 @@ final class ImagesTest {
 
     @Test
     void aLayerCannotWriteOutsideItsImage() throws Exception {
-        Path outside = fixture.folder.resolve("escaped");
+        Path outside = fixture.directory.resolve("escaped");
         byte[] layer = new Tar()
-                .link("out", fixture.folder.toString())
+                .link("out", fixture.directory.toString())
                 .file("out/escaped", "x")
                 .file("../../../../../../../../../.." + outside, "x")
                 .bytes();
@@ -763,14 +770,14 @@ final class ImagesTest {
     }
 
     @Test
-    void aFullDiskEndsAPullAndLeavesRoom() throws Exception {
+    void freesSpaceWhenPullFillsDisk() throws Exception {
         String name = registry.address + "/full:1";
         published(name, TestImages.image(TestImages.layer("large", LARGE_BYTES)));
-        Path folder = ContainerdFixture.emptyFolder();
+        Path folder = ContainerdFixture.createTempDirectory();
         run("mount", "-t", "tmpfs", "-o", "size=2m", "skep-test", folder.toString());
         try (ContainerdFixture small = new ContainerdFixture(folder.resolve("in"))) {
-            ImageStore full =
-                    new ImageStore(small.containerd, new Layers(small.containerd, "overlayfs"), InstantSource.system());
+            ImageStore full = new ImageStore(
+                    small.containerd, new LayerStore(small.containerd, "overlayfs"), InstantSource.system());
             assertThatThrownBy(() -> images(full, List.of()).pull(name, "", "", each -> {}))
                     .hasMessageContaining("no space left on device");
             assertThat(full.contents().sizes()).isEmpty();
@@ -786,7 +793,7 @@ final class ImagesTest {
     }
 
     @Test
-    void aMirrorIsAskedFirstAndItsLackIsNoFailure() throws Exception {
+    void triesMirrorFirstAndFallsBack() throws Exception {
         published(registry.address + "/library/mirrored:1", TestImages.image(TestImages.layer("m", 10)));
         images = images(store, List.of("http://" + registry.faulty));
         pull("mirrored:1");
@@ -795,7 +802,7 @@ final class ImagesTest {
     }
 
     @Test
-    void aPasswordIsShownToARegistryThatWantsOne() throws Exception {
+    void authenticatesWithPassword() throws Exception {
         try (RegistryFixture closed = new RegistryFixture("""
                 auth:
                   htpasswd:
@@ -823,14 +830,14 @@ final class ImagesTest {
 
             // Other nodes are told that each part needs these credentials, and the registry is heeded for a digest.
             String pinned = closed.address + "/secret@" + target(name);
-            OtherNodes others = new OtherNodes();
+            FakeImagePeers others = new FakeImagePeers();
             for (String part : store.contents().sizes().keySet()) {
-                others.take(images(store, List.of()).shared(), name, part);
+                others.copyFrom(images(store, List.of()).peerBlobs(), name, part);
             }
             assertThat(others.parts.values())
-                    .extracting(ImageParts.Part::fingerprint)
+                    .extracting(PeerBlobProvider.Blob::fingerprint)
                     .hasSize(3)
-                    .containsOnly(Credentials.parse(header).fingerprint(closed.address + "/secret"));
+                    .containsOnly(RegistryCredentials.parse(header).fingerprint(closed.address + "/secret"));
             images.remove(name, false);
             images = images(store, List.of(), others);
             assertThatThrownBy(() -> pull(pinned)).hasMessageContaining("no basic auth credentials");
@@ -839,7 +846,7 @@ final class ImagesTest {
             String open = registry.address + "/open:1";
             published(open, TestImages.image(TestImages.layer("o", 10)));
             images.pull(open, "", header, each -> {});
-            assertThat(images.shared().find(open, "").orElseThrow().fingerprint())
+            assertThat(images.peerBlobs().find(open, "").orElseThrow().fingerprint())
                     .isEmpty();
         }
     }

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.Digests;
 import io.skep.containerd.ContainerdFixture;
-import io.skep.containerd.Layers;
+import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
 import io.skep.containerd.PowerCutDisk;
 import io.skep.containerd.Tar;
-import io.skep.image.oci.Registries;
-import io.skep.image.oci.RegistrySettings;
+import io.skep.image.distribution.DistributionClient;
+import io.skep.image.distribution.RegistrySettings;
 import io.skep.linux.AtomicFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 final class PowerCutTest {
     private static final String FIRST = "the first layer";
     private static final String SECOND = "the second layer";
-    private static final TestImages.Parts IMAGE = TestImages.image(
+    private static final TestImages.TestImage IMAGE = TestImages.image(
             new Tar().directory("etc").file("etc/first", FIRST).bytes(),
             new Tar()
                     .directory("bin")
@@ -39,7 +39,7 @@ final class PowerCutTest {
 
     private PowerCutDisk disk;
     private ContainerdFixture fixture;
-    private Layers layers;
+    private LayerStore layers;
     private ImageStore store;
     private Images images;
 
@@ -60,12 +60,12 @@ final class PowerCutTest {
     }
 
     private void restartEngine() {
-        layers = new Layers(fixture.containerd, "overlayfs");
+        layers = new LayerStore(fixture.containerd, "overlayfs");
         store = new ImageStore(fixture.containerd, layers, InstantSource.system());
         images = new Images(
                 store,
                 List::of,
-                new Registries(RegistrySettings.DEFAULT, Map.of()),
+                new DistributionClient(RegistrySettings.DEFAULT, Map.of()),
                 ImagePeers.NONE,
                 InstantSource.system(),
                 _ -> {});
@@ -84,17 +84,17 @@ final class PowerCutTest {
     }
 
     private static String chainId() {
-        return Layers.chainId(IMAGE.layers().stream().map(Digests::of).toList());
+        return LayerStore.chainId(IMAGE.layers().stream().map(Digests::of).toList());
     }
 
     /** Returns the directories of the layers below a new container, the topmost first, without verifying them. */
     private List<Path> container(String id, String parent) {
-        return Layers.lowerFolders(
+        return LayerStore.lowerDirectories(
                 layers.prepare(id, parent, store.lease(id).interceptor()).getFirst());
     }
 
     @Test
-    void whatWasAcknowledgedIsOnDisk() throws Exception {
+    void acknowledgedWritesAreDurable() throws Exception {
         load();
         cutPower();
         List<Path> loaded = container("loaded", chainId());
@@ -103,14 +103,14 @@ final class PowerCutTest {
         assertThat(images.inspect("app:1", "", false).getId()).isEqualTo(IMAGE.id());
 
         Lease build = store.lease("build");
-        Path written = Layers.writtenFolder(
+        Path written = LayerStore.upperDirectory(
                 layers.prepare("step", chainId(), build.interceptor()).getFirst());
         Files.writeString(written.resolve("built"), "by a step");
         layers.commit("step", "built", build);
         byte[] blob = "pushed to the cluster registry".getBytes(StandardCharsets.UTF_8);
-        RegistryStore.Upload upload = images.registry().begin("app");
+        RegistryStore.Upload upload = images.registry().startUpload("app");
         images.registry().append(upload, 0, new ByteArrayInputStream(blob));
-        images.registry().finish(upload, Digests.of(blob));
+        images.registry().commitUpload(upload, Digests.of(blob));
         cutPower();
         assertThat(container("after", "built").getFirst().resolve("built")).hasContent("by a step");
         assertThat(store.contents().read(Digests.of(blob), blob.length)).isEqualTo(blob);
@@ -127,7 +127,7 @@ final class PowerCutTest {
     }
 
     @Test
-    void damagedLayersAreRepairedUnderTheirContainers() throws Exception {
+    void repairsCorruptLayersInUse() throws Exception {
         load();
         List<Path> below = container("old", chainId());
         Path second = below.get(0).resolve("bin/second");
@@ -137,7 +137,8 @@ final class PowerCutTest {
         Files.delete(below.get(0).resolve("bin/link"));
         AtomicFiles.deleteTree(below.get(1).resolve("etc"));
         restartEngine();
-        assertThat(Layers.lowerFolders(layers.verifiedMounts("old").getFirst())).isEqualTo(below);
+        assertThat(LayerStore.lowerDirectories(layers.verifiedMounts("old").getFirst()))
+                .isEqualTo(below);
         assertThat(below.get(0).resolve("bin/link")).isSymbolicLink().hasContent(SECOND);
         assertThat(first).hasContent(FIRST);
 
@@ -160,7 +161,7 @@ final class PowerCutTest {
         // The blob is lost as well, so only loading the image again can help.
         String digest = Digests.of(IMAGE.layers().get(1));
         Files.writeString(second, "");
-        Files.delete(fixture.folder.resolve(
+        Files.delete(fixture.directory.resolve(
                 "data/containerd/io.containerd.content.v1.content/blobs/" + digest.replace(':', '/')));
         load();
         assertThat(second).hasContent(SECOND);

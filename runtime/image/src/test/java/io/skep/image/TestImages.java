@@ -5,7 +5,7 @@ import io.skep.common.MediaTypes;
 import io.skep.containerd.Tar;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageDocument;
-import io.skep.image.oci.Json;
+import io.skep.image.oci.OciJson;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,12 +22,12 @@ final class TestImages {
     private TestImages() {}
 
     /** The configuration and layers of a test image. */
-    static final class Parts {
+    static final class TestImage {
         private final byte[] configuration;
         private final List<byte[]> layers;
         private final List<byte[]> packed;
 
-        Parts(byte[] configuration, List<byte[]> layers, List<byte[]> packed) {
+        TestImage(byte[] configuration, List<byte[]> layers, List<byte[]> packed) {
             this.configuration = configuration;
             this.layers = layers;
             this.packed = packed;
@@ -41,7 +41,7 @@ final class TestImages {
             return layers;
         }
 
-        List<byte[]> packed() {
+        List<byte[]> compressedLayers() {
             return packed;
         }
 
@@ -57,7 +57,7 @@ final class TestImages {
         return new Tar().executable(file, content).bytes();
     }
 
-    static Parts image(String architecture, String created, Map<String, Object> config, byte[]... layers) {
+    static TestImage image(String architecture, String created, Map<String, Object> config, byte[]... layers) {
         List<Object> diffIds = new ArrayList<>();
         List<Object> history = new ArrayList<>();
         List<byte[]> packed = new ArrayList<>();
@@ -74,10 +74,10 @@ final class TestImages {
         document.put("config", config);
         document.put("rootfs", Map.of("type", "layers", "diff_ids", diffIds));
         document.put("history", history);
-        return new Parts(Json.write(document), List.of(layers), packed);
+        return new TestImage(OciJson.write(document), List.of(layers), packed);
     }
 
-    static Parts image(byte[]... layers) {
+    static TestImage image(byte[]... layers) {
         return image(
                 "amd64", "2026-01-02T03:04:05Z", Map.of("Cmd", List.of("sh"), "Labels", Map.of("bee", "hive")), layers);
     }
@@ -93,7 +93,7 @@ final class TestImages {
     }
 
     /** Returns what docker save wrote before version 25. */
-    static byte[] legacyArchive(Parts image, String... tags) {
+    static byte[] legacyArchive(TestImage image, String... tags) {
         Tar tar = new Tar();
         List<String> paths = new ArrayList<>();
         for (int i = 0; i < image.layers().size(); i++) {
@@ -104,7 +104,7 @@ final class TestImages {
         tar.executable(config, image.configuration());
         tar.executable(
                 "manifest.json",
-                Json.write(List.of(Map.of("Config", config, "RepoTags", List.of(tags), "Layers", paths))));
+                OciJson.write(List.of(Map.of("Config", config, "RepoTags", List.of(tags), "Layers", paths))));
         return tar.bytes();
     }
 
@@ -112,20 +112,20 @@ final class TestImages {
         return new ContentDescriptor(type, Digests.of(content), content.length);
     }
 
-    static byte[] manifest(Parts image) {
+    static byte[] manifest(TestImage image) {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("schemaVersion", 2);
         tree.put("mediaType", MediaTypes.OCI_MANIFEST);
         tree.put(
                 "config",
-                descriptor(MediaTypes.OCI_CONFIG, image.configuration()).tree());
+                descriptor(MediaTypes.OCI_CONFIG, image.configuration()).toJson());
         tree.put(
                 "layers",
-                image.packed().stream()
+                image.compressedLayers().stream()
                         .map(each ->
-                                descriptor(MediaTypes.OCI_LAYER + "+gzip", each).tree())
+                                descriptor(MediaTypes.OCI_LAYER + "+gzip", each).toJson())
                         .toList());
-        return Json.write(tree);
+        return OciJson.write(tree);
     }
 
     static byte[] index(List<Map<String, Object>> entries) {
@@ -133,7 +133,7 @@ final class TestImages {
         tree.put("schemaVersion", 2);
         tree.put("mediaType", MediaTypes.OCI_INDEX);
         tree.put("manifests", entries);
-        return Json.write(tree);
+        return OciJson.write(tree);
     }
 
     private static Tar blob(Tar tar, byte[] content) {
@@ -141,21 +141,21 @@ final class TestImages {
     }
 
     /** Returns an OCI layout with an index of images for several platforms, in the order of the map. */
-    static byte[] layout(String name, Map<String, Parts> byArchitecture) {
+    static byte[] layout(String name, Map<String, TestImage> byArchitecture) {
         return layout(name, byArchitecture, false);
     }
 
     /** Returns the entry of a provenance attestation as buildx makes it, and adds its blobs to an archive. */
     private static Map<String, Object> attestation(Tar tar, String subject) {
-        byte[] statement = Json.write(Map.of("subject", subject));
-        byte[] configuration = Json.write(Map.of("architecture", "unknown", "os", "unknown"));
+        byte[] statement = OciJson.write(Map.of("subject", subject));
+        byte[] configuration = OciJson.write(Map.of("architecture", "unknown", "os", "unknown"));
         byte[] manifest = new ImageDocument.Manifest(
                         descriptor(MediaTypes.OCI_CONFIG, configuration),
                         List.of(descriptor("application/vnd.in-toto+json", statement)))
                 .bytes(Map.of());
         List.of(statement, configuration, manifest).forEach(each -> blob(tar, each));
         Map<String, Object> entry = new LinkedHashMap<>(
-                descriptor(MediaTypes.OCI_MANIFEST, manifest).tree());
+                descriptor(MediaTypes.OCI_MANIFEST, manifest).toJson());
         entry.put("platform", Map.of("os", "unknown", "architecture", "unknown"));
         entry.put(
                 "annotations",
@@ -164,16 +164,16 @@ final class TestImages {
     }
 
     /** @param attested whether each image has an attestation */
-    static byte[] layout(String name, Map<String, Parts> byArchitecture, boolean attested) {
+    static byte[] layout(String name, Map<String, TestImage> byArchitecture, boolean attested) {
         Tar tar = new Tar().directory("blobs").directory("blobs/sha256");
         List<Map<String, Object>> entries = new ArrayList<>();
         byArchitecture.forEach((architecture, image) -> {
-            image.packed().forEach(each -> blob(tar, each));
+            image.compressedLayers().forEach(each -> blob(tar, each));
             blob(tar, image.configuration());
             byte[] manifest = manifest(image);
             blob(tar, manifest);
             Map<String, Object> entry = new LinkedHashMap<>(
-                    descriptor(MediaTypes.OCI_MANIFEST, manifest).tree());
+                    descriptor(MediaTypes.OCI_MANIFEST, manifest).toJson());
             entry.put("platform", Map.of("os", "linux", "architecture", architecture));
             entries.add(entry);
             if (attested) {
@@ -189,7 +189,7 @@ final class TestImages {
                 index.length,
                 Map.of("io.containerd.image.name", name),
                 Optional.empty());
-        tar.executable("index.json", index(List.of(named.tree())));
+        tar.executable("index.json", index(List.of(named.toJson())));
         return tar.bytes();
     }
 }

@@ -16,26 +16,26 @@ final class BridgeDriver implements NetworkDriver {
     @Override
     public void join(LocalNetwork network, SandboxEndpoint endpoint, String container, NetworkNamespace namespace)
             throws IOException {
-        networks.make(network);
-        networks.bridges().plug(namespace, cable(network, endpoint));
+        networks.provision(network);
+        networks.bridges().addVeth(namespace, vethPair(network, endpoint));
     }
 
     /** Returns how a container is connected with the bridge of a network. */
-    static Bridges.Cable cable(LocalNetwork network, SandboxEndpoint endpoint) {
-        return new Bridges.Cable(
+    static Bridges.VethPair vethPair(LocalNetwork network, SandboxEndpoint endpoint) {
+        return new Bridges.VethPair(
                 network.link(),
                 endpoint.getHostLink(),
                 endpoint.getLink(),
                 endpoint.getSettings().getMacAddress(),
                 NetworkDriver.addresses(endpoint.getSettings()),
-                !network.communicates(),
+                !network.isIccEnabled(),
                 network.mtu());
     }
 
     @Override
     public void leave(SandboxEndpoint endpoint) throws IOException {
         if (!endpoint.getHostLink().isEmpty()) {
-            networks.bridges().unplug(endpoint.getHostLink());
+            networks.bridges().deleteVeth(endpoint.getHostLink());
         }
     }
 

@@ -2,10 +2,10 @@ package io.skep.network;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.network.kernel.Differences;
-import io.skep.network.kernel.Differences.Repair;
 import io.skep.network.kernel.LegacyIptables;
 import io.skep.network.kernel.NetlinkMonitor;
+import io.skep.network.kernel.NetworkDiff;
+import io.skep.network.kernel.NetworkDiff.Repair;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Sysctl;
 import java.io.IOException;
@@ -54,8 +54,8 @@ final class HostReconciler implements AutoCloseable {
 
     /** Runs the comparison. */
     interface Pass {
-        /** See {@link Differences#repairing} for the parameters. */
-        Differences run(boolean ruleset, Predicate<String> due) throws IOException;
+        /** See {@link NetworkDiff#repairing} for the parameters. */
+        NetworkDiff run(boolean ruleset, Predicate<String> due) throws IOException;
     }
 
     private record Failure(NodeCondition condition, Duration backoff, long retryNanos) {
@@ -163,7 +163,7 @@ final class HostReconciler implements AutoCloseable {
         boolean ruleset = rulesetRequested || waiting.size() < failures.size();
         List<Repair> repairs;
         try {
-            Differences differences = pass.run(ruleset, subject -> !waiting.contains(subject));
+            NetworkDiff differences = pass.run(ruleset, subject -> !waiting.contains(subject));
             repairs = differences.repairs();
             sysctls = differences.sysctls();
             if (differences.isIncomplete()) {
@@ -175,10 +175,10 @@ final class HostReconciler implements AutoCloseable {
                     new Repair(WHOLE_PASS, List.of(), Objects.requireNonNullElse(e.getMessage(), "internal error")));
         }
         log(repairs.stream().filter(each -> each.failure() == null).toList());
-        noteFailures(repairs, waiting);
+        recordFailures(repairs, waiting);
     }
 
-    private void noteFailures(List<Repair> repairs, Set<String> waiting) {
+    private void recordFailures(List<Repair> repairs, Set<String> waiting) {
         Map<String, Failure> before = Map.copyOf(failures);
         failures.keySet().retainAll(waiting);
         for (Repair repair : repairs) {
@@ -226,7 +226,7 @@ final class HostReconciler implements AutoCloseable {
         String text = repairs.stream()
                 .limit(SUBJECTS_LOGGED_MAX)
                 .map(each -> each.found().getFirst())
-                .map(each -> each.where() + ": " + each.what())
+                .map(each -> each.subject() + ": " + each.problem())
                 .collect(Collectors.joining("; "));
         LOG.warn(
                 "host network: repaired: {}{}{}",

@@ -1,6 +1,6 @@
 package io.skep.network;
 
-import io.skep.network.NetworkFiles.Resolver;
+import io.skep.network.NetworkFiles.ResolvConf;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -26,14 +26,14 @@ record HostResolver(Path file, Path systemdFile) {
     private static final Logger LOG = LoggerFactory.getLogger(HostResolver.class);
 
     /** For clients in the host's network namespace: a local stub is kept, as only it knows split DNS. */
-    Resolver local() throws IOException {
-        Resolver host = read(file);
+    ResolvConf local() throws IOException {
+        ResolvConf host = read(file);
         return host.servers().isEmpty() ? behindStub(host) : host;
     }
 
     /** For clients that cannot reach the host's loopback. */
-    Resolver uplink() throws IOException {
-        Resolver host = read(file);
+    ResolvConf uplink() throws IOException {
+        ResolvConf host = read(file);
         return host.servers().stream().allMatch(NetworkFiles::isLoopback) ? behindStub(host) : host;
     }
 
@@ -60,20 +60,20 @@ record HostResolver(Path file, Path systemdFile) {
         return addresses;
     }
 
-    private Resolver behindStub(Resolver host) throws IOException {
+    private ResolvConf behindStub(ResolvConf host) throws IOException {
         return Files.exists(systemdFile)
-                ? new Resolver(read(systemdFile).servers(), host.search(), host.options())
+                ? new ResolvConf(read(systemdFile).servers(), host.search(), host.options())
                 : host;
     }
 
-    private static Resolver read(Path file) throws IOException {
+    private static ResolvConf read(Path file) throws IOException {
         try {
             // Comments may be in any encoding.
-            return Resolver.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+            return ResolvConf.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
                     .lines()
                     .toList());
         } catch (NoSuchFileException e) {
-            return Resolver.parse(List.of());
+            return ResolvConf.parse(List.of());
         }
     }
 }

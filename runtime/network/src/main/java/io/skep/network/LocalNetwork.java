@@ -4,9 +4,9 @@ import io.skep.common.EngineException;
 import io.skep.engine.record.NetworkIpamConfig;
 import io.skep.engine.record.NetworkMember;
 import io.skep.engine.record.NetworkRecord;
-import io.skep.network.kernel.AddressPool;
-import io.skep.network.kernel.Branches;
 import io.skep.network.kernel.Firewall;
+import io.skep.network.kernel.IpAllocator;
+import io.skep.network.kernel.SubInterfaces;
 import io.skep.network.kernel.Subnet;
 import io.skep.network.overlay.OverlayNetwork;
 import java.net.InetAddress;
@@ -28,7 +28,7 @@ public final class LocalNetwork {
     static final String OVERLAY = "overlay";
 
     /** By which containers that are in overlay networks alone reach everything else, as with Docker. */
-    static final String OUTSIDE = "docker_gwbridge";
+    static final String GATEWAY_BRIDGE = "docker_gwbridge";
 
     static final String OPTION_PARENT = "parent";
     static final String OPTION_MACVLAN_MODE = "macvlan_mode";
@@ -45,28 +45,28 @@ public final class LocalNetwork {
 
     public static final String OPTION_ENCRYPTED = "encrypted";
     static final String OPTION_NAME = "com.docker.network.bridge.name";
-    static final String OPTION_COMMUNICATION = "com.docker.network.bridge.enable_icc";
+    static final String OPTION_ICC = "com.docker.network.bridge.enable_icc";
     static final String OPTION_MASQUERADE = "com.docker.network.bridge.enable_ip_masquerade";
     static final String OPTION_BINDING = "com.docker.network.bridge.host_binding_ipv4";
     static final String OPTION_DEFAULT = "com.docker.network.bridge.default_bridge";
     /** What packets of each subnet carry between hosts, separated by commas. */
-    private static final String OPTION_IDENTIFIERS = "com.docker.network.driver.overlay.vxlanid_list";
+    private static final String OPTION_VNI_LIST = "com.docker.network.driver.overlay.vxlanid_list";
 
     static final String OPTION_MTU = "com.docker.network.driver.mtu";
 
     private final NetworkRecord record;
-    private final List<Part> parts = new ArrayList<>();
+    private final List<SubnetPool> pools = new ArrayList<>();
     private final Map<String, NetworkMember> members = new TreeMap<>();
     private boolean closed;
-    private boolean made;
+    private boolean provisioned;
 
     /**
      * A subnet of the network.
      *
      * @param gateway address of the bridge
-     * @param way default gateway of containers: the bridge, or the auxiliary address that overrides it
+     * @param defaultGateway default gateway of containers: the bridge, or the auxiliary address that overrides it
      */
-    private record Part(AddressPool pool, Optional<InetAddress> gateway, Optional<InetAddress> way) {}
+    private record SubnetPool(IpAllocator pool, Optional<InetAddress> gateway, Optional<InetAddress> defaultGateway) {}
 
     LocalNetwork(NetworkRecord record) {
         this.record = record;
@@ -78,13 +78,13 @@ public final class LocalNetwork {
             List<InetAddress> reserved = new ArrayList<>();
             Optional<InetAddress> gateway = config.getGateway().isEmpty()
                     ? Optional.empty()
-                    : Optional.of(Subnet.address(withoutLength(config.getGateway())));
+                    : Optional.of(Subnet.address(withoutPrefixLength(config.getGateway())));
             gateway.ifPresent(reserved::add);
             config.getAuxiliaryAddressesMap().values().forEach(each -> reserved.add(Subnet.address(each)));
             Subnet range = config.getIpRange().isEmpty() ? subnet : Subnet.parse(config.getIpRange());
             String way = config.getAuxiliaryAddressesOrDefault(gatewayName(!subnet.isIpv4()), "");
-            parts.add(new Part(
-                    new AddressPool(subnet, range, reserved),
+            pools.add(new SubnetPool(
+                    new IpAllocator(subnet, range, reserved),
                     gateway,
                     way.isEmpty() ? gateway : Optional.of(Subnet.address(way))));
         }
@@ -95,7 +95,7 @@ public final class LocalNetwork {
         return six ? "DefaultGatewayIPv6" : "DefaultGatewayIPv4";
     }
 
-    static String withoutLength(String address) {
+    static String withoutPrefixLength(String address) {
         int slash = address.indexOf('/');
         return slash < 0 ? address : address.substring(0, slash);
     }
@@ -117,23 +117,23 @@ public final class LocalNetwork {
     }
 
     /** Whether its containers share a link of the host. */
-    boolean isBranched() {
-        return isBranched(record.getDriver()) && !record.getConfigOnly();
+    boolean usesSubInterfaces() {
+        return usesSubInterfaces(record.getDriver()) && !record.getConfigOnly();
     }
 
     /** Whether containers in networks of a driver share a link of the host. */
-    public static boolean isBranched(String driver) {
-        return driver.equals(Branches.MACVLAN) || driver.equals(Branches.IPVLAN);
+    public static boolean usesSubInterfaces(String driver) {
+        return driver.equals(SubInterfaces.MACVLAN) || driver.equals(SubInterfaces.IPVLAN);
     }
 
     /** Whether the DNS names of its containers are gossiped across nodes. */
-    boolean isNamedInSwarm() {
-        return isOverlay() || (isBranched() && record.getScope().equals(Networks.SCOPE_SWARM));
+    boolean hasSwarmDns() {
+        return isOverlay() || (usesSubInterfaces() && record.getScope().equals(Networks.SCOPE_SWARM));
     }
 
     /** Whether containers get addresses in it. */
     boolean hasAddresses() {
-        return isBridge() || isBranched() || isOverlay();
+        return isBridge() || usesSubInterfaces() || isOverlay();
     }
 
     /** Returns the host's link that its containers share, or the empty string. */
@@ -142,10 +142,10 @@ public final class LocalNetwork {
     }
 
     /** Returns a container's link in a network whose containers share one of the host. */
-    Branches.Branch branch(String link, String hardware, List<Subnet> addresses) {
-        boolean macvlan = record.getDriver().equals(Branches.MACVLAN);
+    SubInterfaces.SubInterface subInterface(String link, String hardware, List<Subnet> addresses) {
+        boolean macvlan = record.getDriver().equals(SubInterfaces.MACVLAN);
         String mode = record.getOptionsOrDefault(OPTION_MACVLAN_MODE, "");
-        return new Branches.Branch(
+        return new SubInterfaces.SubInterface(
                 parent(),
                 record.getDriver(),
                 macvlan
@@ -163,13 +163,13 @@ public final class LocalNetwork {
         return record.getDriver().equals(OVERLAY);
     }
 
-    boolean isOutside() {
-        return record.getName().equals(OUTSIDE);
+    boolean isGatewayBridge() {
+        return record.getName().equals(GATEWAY_BRIDGE);
     }
 
     /** Whether its containers know each other by name. */
-    boolean isNamed() {
-        return !isDefault() && !isOutside();
+    boolean hasDns() {
+        return !isDefault() && !isGatewayBridge();
     }
 
     /** Whether it is the default bridge network. */
@@ -181,8 +181,8 @@ public final class LocalNetwork {
         return isDefault() || name().equals(HOST) || name().equals(NONE);
     }
 
-    boolean communicates() {
-        return flag(OPTION_COMMUNICATION);
+    boolean isIccEnabled() {
+        return flag(OPTION_ICC);
     }
 
     private boolean flag(String option) {
@@ -200,7 +200,7 @@ public final class LocalNetwork {
     /** Returns the addresses of the bridge itself: the gateways of its subnets. */
     List<Subnet> bridgeAddresses() {
         List<Subnet> addresses = new ArrayList<>();
-        for (Part part : parts) {
+        for (SubnetPool part : pools) {
             part.gateway()
                     .ifPresent(each ->
                             addresses.add(new Subnet(each, part.pool().subnet().length())));
@@ -209,7 +209,7 @@ public final class LocalNetwork {
     }
 
     List<Subnet> subnets() {
-        return parts.stream().map(part -> part.pool().subnet()).toList();
+        return pools.stream().map(part -> part.pool().subnet()).toList();
     }
 
     /** Returns the gateways that its containers use, none for an internal network. */
@@ -217,9 +217,9 @@ public final class LocalNetwork {
         if (isOverlay()) {
             return List.of();
         }
-        return parts.stream()
+        return pools.stream()
                 .filter(part -> part.pool().subnet().isIpv4() != six)
-                .flatMap(part -> part.way().stream())
+                .flatMap(part -> part.defaultGateway().stream())
                 .limit(1)
                 .toList();
     }
@@ -229,8 +229,8 @@ public final class LocalNetwork {
         List<OverlayNetwork.Segment> segments = new ArrayList<>();
         List<Subnet> six = new ArrayList<>();
         List<String> identifiers =
-                List.of(record.getOptionsOrDefault(OPTION_IDENTIFIERS, "").split(","));
-        for (Part part : parts) {
+                List.of(record.getOptionsOrDefault(OPTION_VNI_LIST, "").split(","));
+        for (SubnetPool part : pools) {
             Subnet subnet = part.pool().subnet();
             Subnet gateway = new Subnet(part.gateway().orElseGet(() -> subnet.at(1)), subnet.length());
             if (!subnet.isIpv4()) {
@@ -243,7 +243,7 @@ public final class LocalNetwork {
         if (!six.isEmpty() && !segments.isEmpty()) {
             List<Subnet> gateways = new ArrayList<>(segments.getFirst().gateways());
             gateways.addAll(six);
-            segments.set(0, new OverlayNetwork.Segment(segments.getFirst().identifier(), gateways));
+            segments.set(0, new OverlayNetwork.Segment(segments.getFirst().vni(), gateways));
         }
         return new OverlayNetwork(
                 id(),
@@ -255,16 +255,16 @@ public final class LocalNetwork {
                 record.containsOptions(OPTION_ENCRYPTED));
     }
 
-    Firewall.Bridge filtered() {
+    Firewall.Bridge firewallBridge() {
         return new Firewall.Bridge(link(), subnets(), record.getInternal(), flag(OPTION_MASQUERADE));
     }
 
-    synchronized boolean made() {
-        return made;
+    synchronized boolean provisioned() {
+        return provisioned;
     }
 
-    synchronized void made(boolean now) {
-        made = now;
+    synchronized void provisioned(boolean now) {
+        provisioned = now;
     }
 
     // ---- containers
@@ -297,24 +297,24 @@ public final class LocalNetwork {
      * @param wanted the requested address, or empty
      * @return empty if the network has no subnet of that family, or the managers allocate its addresses
      */
-    Optional<Subnet> take(boolean six, String wanted) {
+    Optional<Subnet> allocate(boolean six, String wanted) {
         if (isOverlay() && wanted.isEmpty()) {
             return Optional.empty();
         }
         boolean some = false;
-        for (Part part : parts) {
-            AddressPool pool = part.pool();
+        for (SubnetPool part : pools) {
+            IpAllocator pool = part.pool();
             if (pool.subnet().isIpv4() == six) {
                 continue;
             }
             some = true;
             if (wanted.isEmpty()) {
-                Optional<InetAddress> taken = pool.take();
+                Optional<InetAddress> taken = pool.allocate();
                 if (taken.isPresent()) {
                     return Optional.of(new Subnet(taken.get(), pool.subnet().length()));
                 }
             } else if (pool.subnet().contains(Subnet.address(wanted))) {
-                if (!pool.take(Subnet.address(wanted))) {
+                if (!pool.allocate(Subnet.address(wanted))) {
                     throw new EngineException(EngineException.Kind.FORBIDDEN, "Address already in use");
                 }
                 return Optional.of(
@@ -335,7 +335,7 @@ public final class LocalNetwork {
 
     void release(String address) {
         if (!address.isEmpty()) {
-            parts.forEach(part -> part.pool().release(Subnet.address(address)));
+            pools.forEach(part -> part.pool().release(Subnet.address(address)));
         }
     }
 }

@@ -2,7 +2,7 @@ package io.skep.network;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.skep.common.EngineException;
-import io.skep.common.Mounted;
+import io.skep.common.OciMount;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.EndpointIpamConfig;
 import io.skep.engine.record.EndpointSettings;
@@ -14,16 +14,16 @@ import io.skep.engine.record.Sandbox;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.engine.record.SandboxPort;
 import io.skep.linux.LinuxException;
-import io.skep.network.kernel.Branches;
+import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.Bridges;
-import io.skep.network.kernel.Differences;
 import io.skep.network.kernel.Firewall;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortReservations;
+import io.skep.network.kernel.SubInterfaces;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.names.DnsServer;
-import io.skep.network.overlay.Announcement;
-import io.skep.network.overlay.GivenAddress;
+import io.skep.network.overlay.AllocatedAddress;
+import io.skep.network.overlay.EndpointAnnouncement;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -78,22 +78,22 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private static final int PORT_MAX = 65535;
 
     /** The sandbox of a running container, with its open sockets. */
-    private final class Live implements NetworkCheck.Place {
+    private final class LiveSandbox implements NetworkCheck.CheckedSandbox {
         /** Held while endpoints are removed, so that the reconciler does not restore them. */
         final ReentrantLock removal = new ReentrantLock();
 
         volatile Sandbox sandbox;
         final @Nullable NetworkNamespace namespace;
-        final List<PortReservations.Held> held = new ArrayList<>();
+        final List<PortReservations.Reservation> reservations = new ArrayList<>();
         final RelayedPorts relayed = new RelayedPorts();
 
         @Nullable
-        DnsServer server;
+        EmbeddedDnsServer server;
 
         /** Whether the container has stopped. Guarded by {@link #removal}. */
         boolean released;
 
-        Live(Sandbox sandbox, @Nullable NetworkNamespace namespace) {
+        LiveSandbox(Sandbox sandbox, @Nullable NetworkNamespace namespace) {
             this.sandbox = sandbox;
             this.namespace = namespace;
         }
@@ -109,12 +109,12 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
 
         @Override
-        public DnsServer.@Nullable Names names() {
-            return server == null ? null : new KnownNames(this);
+        public EmbeddedDnsServer.@Nullable Resolver resolver() {
+            return server == null ? null : new ContainerResolver(this);
         }
 
         @Override
-        public boolean whileStable(Differences.Step step) throws IOException {
+        public boolean whileStable(NetworkDiff.Step step) throws IOException {
             if (!removal.tryLock()) {
                 return false;
             }
@@ -138,14 +138,14 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     private final Networks networks;
     private final NetworkDriver bridge;
-    private final NetworkDriver branch;
+    private final NetworkDriver subInterface;
     private final NetworkDriver overlay;
-    private final Path folder;
+    private final Path directory;
     private final NetworkFiles files;
     private final PortReservations ports;
     private final ExecutorService executor;
     private final SecureRandom random = new SecureRandom();
-    private final Map<String, Live> byContainer = new ConcurrentHashMap<>();
+    private final Map<String, LiveSandbox> byContainer = new ConcurrentHashMap<>();
     private volatile @Nullable HostReconciler reconciler;
 
     /**
@@ -156,9 +156,9 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             throws IOException {
         this.networks = networks;
         bridge = new BridgeDriver(networks);
-        branch = new BranchDriver(networks);
+        subInterface = new SubInterfaceDriver(networks);
         overlay = new OverlayDriver(networks);
-        this.folder = folder;
+        this.directory = folder;
         this.files = files;
         this.executor = executor;
         ports = new PortReservations(networks.host());
@@ -168,7 +168,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     // ---- when a container is created
 
     @Override
-    public void check(ContainerRecord container) {
+    public void validate(ContainerRecord container) {
         HostConfig host = container.getHostConfig();
         for (String extra : host.getExtraHostsList()) {
             if (NetworkFiles.separator(extra) < 1) {
@@ -198,10 +198,10 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             }
             return;
         }
-        Map<String, EndpointSettings> planned = planned(container);
+        Map<String, EndpointSettings> planned = plannedEndpoints(container);
         planned.forEach((name, settings) ->
                 find(container, name, settings).ifPresent(network -> checkEndpoint(network, settings)));
-        if (planned.size() > 1 && planned.keySet().stream().anyMatch(LocalNetworking::standsAlone)) {
+        if (planned.size() > 1 && planned.keySet().stream().anyMatch(LocalNetworking::isExclusive)) {
             throw EngineException.invalid(
                     "container cannot be connected to multiple networks with one of the networks in private (none) or"
                             + " host mode");
@@ -217,14 +217,14 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                     + (mode.equals(LocalNetwork.HOST) ? "host type networking" : "container type network")
                     + " can't be used with links. This would result in undefined behavior");
         }
-        if (mode.equals(LocalNetwork.BRIDGE) && !networks.requireNetwork(mode).communicates()) {
+        if (mode.equals(LocalNetwork.BRIDGE) && !networks.requireNetwork(mode).isIccEnabled()) {
             throw EngineException.invalid(
                     "links are not supported on the default bridge when icc is false; use a user-defined network, where"
                             + " containers resolve each other by name");
         }
     }
 
-    private static boolean standsAlone(String network) {
+    private static boolean isExclusive(String network) {
         return network.equals(LocalNetwork.HOST) || network.equals(LocalNetwork.NONE);
     }
 
@@ -248,7 +248,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             literal(ipam.getIpv6Address(), "IPv6 address");
         }
         if (!settings.getMacAddress().isEmpty()) {
-            hardware(settings.getMacAddress());
+            normalizeMac(settings.getMacAddress());
         }
         if (network.record().getConfigOnly()) {
             throw new EngineException(
@@ -265,7 +265,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
     }
 
-    private static String hardware(String text) {
+    private static String normalizeMac(String text) {
         String plain = text.replace('-', ':').toLowerCase(Locale.ROOT);
         if (!plain.matches("([0-9a-f]{2}:){5}[0-9a-f]{2}")) {
             throw EngineException.invalid("invalid MAC address: address " + text + ": invalid MAC address");
@@ -279,13 +279,13 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
         String mode = container.getHostConfig().getNetworkMode();
         if (mode.isEmpty() || mode.equals("default") || mode.equals(LocalNetwork.BRIDGE)) {
-            return networks.settings().bridge().isWanted() ? LocalNetwork.BRIDGE : LocalNetwork.NONE;
+            return networks.settings().bridge().isEnabled() ? LocalNetwork.BRIDGE : LocalNetwork.NONE;
         }
         return mode;
     }
 
     @Override
-    public Map<String, EndpointSettings> planned(ContainerRecord container) {
+    public Map<String, EndpointSettings> plannedEndpoints(ContainerRecord container) {
         String mode = mode(container);
         if (mode.startsWith(CONTAINER)) {
             return Map.of();
@@ -343,7 +343,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /** Reserves the host ports that a container publishes. */
-    private void publish(Live live, ContainerRecord container, SandboxEndpoint through) throws IOException {
+    private void publish(LiveSandbox live, ContainerRecord container, SandboxEndpoint viaEndpoint) throws IOException {
         HostConfig host = container.getHostConfig();
         Map<String, List<PortBinding>> wanted = new LinkedHashMap<>();
         host.getPortBindingsMap().entrySet().stream()
@@ -360,7 +360,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             }
         }
         Sandbox.Builder sandbox = live.sandbox.toBuilder();
-        LocalNetwork network = networks.requireNetwork(through.getNetworkId());
+        LocalNetwork network = networks.requireNetwork(viaEndpoint.getNetworkId());
         for (Map.Entry<String, List<PortBinding>> each : wanted.entrySet()) {
             ContainerPort port = containerPort(each.getKey());
             for (PortBinding binding : each.getValue()) {
@@ -369,87 +369,88 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                     boolean several = port.last() > port.first();
                     int first = range[0] == 0 || !several ? range[0] : range[0] + number - port.first();
                     int last = several ? first : range[1];
-                    hold(
+                    reservePorts(
                             live,
                             sandbox,
                             port.protocol(),
                             number,
-                            addresses(binding.getHostIp(), network, through),
+                            addresses(binding.getHostIp(), network, viaEndpoint),
                             first,
                             last,
-                            through);
+                            viaEndpoint);
                 }
             }
         }
         live.sandbox = sandbox.build();
     }
 
-    private List<InetAddress> addresses(String asked, LocalNetwork network, SandboxEndpoint through) {
-        if (!asked.isEmpty()) {
-            return List.of(Subnet.address(asked));
+    private List<InetAddress> addresses(String requested, LocalNetwork network, SandboxEndpoint viaEndpoint) {
+        if (!requested.isEmpty()) {
+            return List.of(Subnet.address(requested));
         }
         String usual = network.record().getOptionsOrDefault(LocalNetwork.OPTION_BINDING, "");
         if (!usual.isEmpty() && !usual.equals("0.0.0.0")) {
             return List.of(Subnet.address(usual));
         }
         List<InetAddress> all = new ArrayList<>();
-        if (!through.getSettings().getIpAddress().isEmpty()) {
+        if (!viaEndpoint.getSettings().getIpAddress().isEmpty()) {
             all.add(Subnet.address("0.0.0.0"));
         }
-        if (!through.getSettings().getGlobalIpv6Address().isEmpty()) {
+        if (!viaEndpoint.getSettings().getGlobalIpv6Address().isEmpty()) {
             all.add(Subnet.address("::"));
         }
         return all;
     }
 
-    private void hold(
-            Live live,
+    private void reservePorts(
+            LiveSandbox live,
             Sandbox.Builder sandbox,
             String protocol,
             int port,
             List<InetAddress> addresses,
             int first,
             int last,
-            SandboxEndpoint through)
+            SandboxEndpoint viaEndpoint)
             throws IOException {
         for (InetAddress address : addresses) {
             boolean four = address.getAddress().length == 4;
             if ((four
-                            ? through.getSettings().getIpAddress()
-                            : through.getSettings().getGlobalIpv6Address())
+                            ? viaEndpoint.getSettings().getIpAddress()
+                            : viaEndpoint.getSettings().getGlobalIpv6Address())
                     .isEmpty()) {
                 throw EngineException.invalid("failed to publish port " + port + "/" + protocol + " on "
                         + Subnet.text(address) + ": the container has no IPv" + (four ? 4 : 6) + " address on network "
-                        + through.getNetworkName());
+                        + viaEndpoint.getNetworkName());
             }
         }
         try {
-            for (PortReservations.Held each : ports.hold(protocol, addresses, first, last)) {
-                live.held.add(each);
+            for (PortReservations.Reservation each : ports.reserve(protocol, addresses, first, last)) {
+                live.reservations.add(each);
                 sandbox.addPorts(SandboxPort.newBuilder()
                         .setProtocol(protocol)
                         .setContainerPort(port)
                         .setHostIp(Subnet.text(each.address().getAddress()))
                         .setHostPort(each.address().getPort()));
             }
-        } catch (PortReservations.PortTakenException e) {
+        } catch (PortReservations.PortInUseException e) {
             throw EngineException.internal(
                     "driver failed programming external connectivity on endpoint " + sandbox.getContainerName() + " ("
-                            + through.getSettings().getEndpointId() + "): " + e.getMessage(),
+                            + viaEndpoint.getSettings().getEndpointId() + "): " + e.getMessage(),
                     e);
         }
     }
 
-    private static List<Firewall.Published> rules(Sandbox sandbox) {
-        Optional<SandboxEndpoint> through = publishedEndpoint(sandbox.getEndpointsList());
-        List<Firewall.Published> rules = new ArrayList<>();
+    private static List<Firewall.PortMapping> rules(Sandbox sandbox) {
+        Optional<SandboxEndpoint> viaEndpoint = publishedEndpoint(sandbox.getEndpointsList());
+        List<Firewall.PortMapping> rules = new ArrayList<>();
         for (SandboxPort port : sandbox.getPortsList()) {
             InetAddress address = Subnet.address(port.getHostIp());
-            String target = through.map(SandboxEndpoint::getSettings)
+            String target = viaEndpoint
+                    .map(SandboxEndpoint::getSettings)
                     .map(each -> address.getAddress().length == 4 ? each.getIpAddress() : each.getGlobalIpv6Address())
                     .orElse("");
             if (!target.isEmpty()) {
-                rules.add(new Firewall.Published(
+                rules.add(new Firewall.PortMapping(
                         port.getProtocol(),
                         address,
                         port.getHostPort(),
@@ -460,7 +461,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         return rules;
     }
 
-    private static Map<String, PortBindings> shown(Sandbox sandbox) {
+    private static Map<String, PortBindings> portBindings(Sandbox sandbox) {
         Map<String, PortBindings.Builder> shown = new LinkedHashMap<>();
         for (SandboxPort port : sandbox.getPortsList()) {
             shown.computeIfAbsent(port.getContainerPort() + "/" + port.getProtocol(), _ -> PortBindings.newBuilder())
@@ -476,16 +477,16 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     // ---- attach and detach
 
     @Override
-    public Attached attach(ContainerRecord container) {
+    public AttachResult attach(ContainerRecord container) {
         try {
             if (byContainer.containsKey(container.getId())) {
                 detach(container);
             }
             String mode = mode(container);
             if (mode.startsWith(CONTAINER)) {
-                return share(container, mode.substring(CONTAINER.length()));
+                return shareNamespace(container, mode.substring(CONTAINER.length()));
             }
-            Map<String, EndpointSettings> planned = planned(container);
+            Map<String, EndpointSettings> planned = plannedEndpoints(container);
             Sandbox sandbox = Sandbox.newBuilder()
                     .setContainerId(container.getId())
                     .setContainerName(container.getName())
@@ -499,28 +500,28 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 return attachToHost(container, sandbox);
             }
             NetworkNamespace namespace = NetworkNamespace.create(namespacePath(container.getId()));
-            Live live = new Live(sandbox, namespace);
+            LiveSandbox live = new LiveSandbox(sandbox, namespace);
             byContainer.put(container.getId(), live);
             for (Map.Entry<String, EndpointSettings> each : planned.entrySet()) {
-                enter(live, container, each.getKey(), each.getValue());
+                joinNamedNetwork(live, container, each.getKey(), each.getValue());
             }
-            followOutside(live, container);
+            syncGatewayBridge(live, container);
             setGateways(live);
-            Optional<SandboxEndpoint> through = publishedEndpoint(live.sandbox.getEndpointsList());
-            if (through.isPresent()) {
-                publish(live, container, through.get());
-                leadPorts(live);
+            Optional<SandboxEndpoint> viaEndpoint = publishedEndpoint(live.sandbox.getEndpointsList());
+            if (viaEndpoint.isPresent()) {
+                publish(live, container, viaEndpoint.get());
+                forwardPorts(live);
             }
-            startServer(live, container);
-            List<Link> links = links(live, true);
-            List<Mounted> mounted = files.write(
+            startDnsServer(live, container);
+            List<LegacyLink> links = links(live, true);
+            List<OciMount> mounted = files.write(
                     container, inHostsFile(live.sandbox), live.server != null, hostGateway(live.sandbox), links);
             save(live);
-            tellLinked(container.getName());
-            return new Attached(
+            updateLinkedHostsFiles(container.getName());
+            return new AttachResult(
                     namespacePath(container.getId()).toString(),
                     settings(live.sandbox),
-                    shown(live.sandbox),
+                    portBindings(live.sandbox),
                     mounted,
                     links.stream().flatMap(each -> each.environment().stream()).toList());
         } catch (IOException e) {
@@ -528,7 +529,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
     }
 
-    private Attached attachToHost(ContainerRecord container, Sandbox sandbox) throws IOException {
+    private AttachResult attachToHost(ContainerRecord container, Sandbox sandbox) throws IOException {
         LocalNetwork network = networks.requireNetwork(LocalNetwork.HOST);
         EndpointSettings settings = EndpointSettings.newBuilder()
                 .setNetworkId(network.id())
@@ -540,12 +541,12 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                         .setNetworkName(network.name())
                         .setSettings(settings))
                 .build();
-        Live live = new Live(made, null);
+        LiveSandbox live = new LiveSandbox(made, null);
         network.join(container.getId(), member(container.getName(), settings));
         byContainer.put(container.getId(), live);
-        List<Mounted> mounted = files.write(container, List.of(), false, "127.0.0.1", List.of());
+        List<OciMount> mounted = files.write(container, List.of(), false, "127.0.0.1", List.of());
         save(live);
-        return new Attached("", Map.of(network.name(), settings), mounted);
+        return new AttachResult("", Map.of(network.name(), settings), mounted);
     }
 
     // ---- links at the default bridge
@@ -555,13 +556,13 @@ public final class LocalNetworking implements Networking, AutoCloseable {
      *
      * @param all whether a stopped target is an error, rather than skipped
      */
-    private List<Link> links(Live live, boolean all) throws IOException {
-        List<Link> links = new ArrayList<>();
+    private List<LegacyLink> links(LiveSandbox live, boolean all) throws IOException {
+        List<LegacyLink> links = new ArrayList<>();
         for (String link : live.sandbox.getLinksList()) {
             String name = link.substring(link.indexOf(':') + 1);
             Optional<Sandbox> other = byContainer.values().stream()
                     .map(each -> each.sandbox)
-                    .filter(each -> each.getContainerName().equals(Link.target(link)))
+                    .filter(each -> each.getContainerName().equals(LegacyLink.target(link)))
                     .findFirst();
             Optional<String> address = other.stream()
                     .flatMap(each -> each.getEndpointsList().stream())
@@ -569,20 +570,20 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                     .map(each -> each.getSettings().getIpAddress())
                     .findFirst();
             if (address.isPresent()) {
-                links.add(new Link(name, files.record(other.orElseThrow().getContainerId()), address.get()));
+                links.add(new LegacyLink(name, files.record(other.orElseThrow().getContainerId()), address.get()));
             } else if (all) {
                 throw EngineException.conflict(
-                        "Cannot link to a non running container: /" + Link.target(link) + " AS " + name);
+                        "Cannot link to a non running container: /" + LegacyLink.target(link) + " AS " + name);
             }
         }
         return links;
     }
 
     /** Updates the hosts files of the containers that link to this one. */
-    private void tellLinked(String name) throws IOException {
-        for (Live each : byContainer.values()) {
+    private void updateLinkedHostsFiles(String name) throws IOException {
+        for (LiveSandbox each : byContainer.values()) {
             if (each.sandbox.getLinksList().stream()
-                    .anyMatch(link -> Link.target(link).equals(name))) {
+                    .anyMatch(link -> LegacyLink.target(link).equals(name))) {
                 files.writeHosts(
                         files.record(each.sandbox.getContainerId()),
                         inHostsFile(each.sandbox),
@@ -594,7 +595,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     @Override
     public void unlinked(ContainerRecord container) {
-        Live live = byContainer.get(container.getId());
+        LiveSandbox live = byContainer.get(container.getId());
         if (live == null) {
             return;
         }
@@ -612,8 +613,8 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /** Shares the network namespace of another container, which must be running. */
-    private Attached share(ContainerRecord container, String reference) {
-        List<Live> found = byContainer.values().stream()
+    private AttachResult shareNamespace(ContainerRecord container, String reference) {
+        List<LiveSandbox> found = byContainer.values().stream()
                 .filter(each -> each.sandbox.getContainerId().equals(reference)
                         || each.sandbox.getContainerName().equals(reference))
                 .toList();
@@ -628,19 +629,19 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         Sandbox other = found.getFirst().sandbox;
         NetworkNamespace namespace = found.getFirst().namespace;
         Path path = namespace == null ? null : namespace.path();
-        return new Attached(
+        return new AttachResult(
                 path == null ? OWN_NAMESPACE : path.toString(),
                 Map.of(),
                 files.mounts(other.getContainerId(), container.getHostConfig().getReadonlyRootfs()));
     }
 
     private Path namespacePath(String containerId) {
-        return folder.resolve(Networks.shortId(containerId));
+        return directory.resolve(Networks.shortId(containerId));
     }
 
-    private void save(Live live) throws IOException {
-        Path file = folder.resolve(Networks.shortId(live.sandbox.getContainerId()) + SUFFIX);
-        Path made = folder.resolve(file.getFileName() + ".new");
+    private void save(LiveSandbox live) throws IOException {
+        Path file = directory.resolve(Networks.shortId(live.sandbox.getContainerId()) + SUFFIX);
+        Path made = directory.resolve(file.getFileName() + ".new");
         // The folder ends with the machine, so nothing is synced to a disk.
         Files.write(made, live.sandbox.toByteArray());
         Files.move(made, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -656,26 +657,26 @@ public final class LocalNetworking implements Networking, AutoCloseable {
      * Attaches a container to a named network. Tasks already have their addresses on swarm networks; for other
      * containers they are requested from the managers now.
      */
-    private SandboxEndpoint enter(Live live, ContainerRecord container, String name, EndpointSettings asked)
-            throws IOException {
-        Optional<LocalNetwork> there = find(container, name, asked);
+    private SandboxEndpoint joinNamedNetwork(
+            LiveSandbox live, ContainerRecord container, String name, EndpointSettings requested) throws IOException {
+        Optional<LocalNetwork> there = find(container, name, requested);
         if (there.isPresent() && (!there.get().isOverlay() || isTask(container))) {
-            checkEndpoint(there.get(), asked);
-            return join(live, container, there.get(), asked, asked.getIpamConfig());
+            checkEndpoint(there.get(), requested);
+            return join(live, container, there.get(), requested, requested.getIpamConfig());
         }
-        SwarmPlaces.Place place = networks.places().attach(name, container.getId(), asked);
+        SwarmNetworkAttacher.SwarmAttachment place = networks.attacher().attach(name, container.getId(), requested);
         boolean done = false;
         try {
-            networks.provide(place.network());
+            networks.ensure(place.network());
             LocalNetwork network = networks.requireNetwork(place.network().getId());
             SandboxEndpoint made =
-                    join(live, container, network, asked, place.settings().getIpamConfig());
+                    join(live, container, network, requested, place.settings().getIpamConfig());
             announce(container.getName(), made);
             done = true;
             return made;
         } finally {
             if (!done) {
-                var _ = networks.places()
+                var _ = networks.attacher()
                         .detach(container.getId(), place.network().getId());
             }
         }
@@ -689,16 +690,16 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 .announce(
                         endpoint.getNetworkId(),
                         endpoint.getSettings().getEndpointId(),
-                        Announcement.ofContainer(name, names));
+                        EndpointAnnouncement.ofContainer(name, names));
     }
 
     /**
      * Finds a network. Tasks use its id: if a stack is removed and immediately redeployed, two networks share a name
      * until the old containers have stopped.
      */
-    private Optional<LocalNetwork> find(ContainerRecord container, String name, EndpointSettings asked) {
-        boolean hasId = isTask(container) && !asked.getNetworkId().isEmpty();
-        return networks.find(hasId ? asked.getNetworkId() : name);
+    private Optional<LocalNetwork> find(ContainerRecord container, String name, EndpointSettings requested) {
+        boolean hasId = isTask(container) && !requested.getNetworkId().isEmpty();
+        return networks.find(hasId ? requested.getNetworkId() : name);
     }
 
     private static boolean isTask(ContainerRecord container) {
@@ -711,10 +712,14 @@ public final class LocalNetworking implements Networking, AutoCloseable {
      * @param ipam the requested addresses
      */
     private SandboxEndpoint join(
-            Live live, ContainerRecord container, LocalNetwork network, EndpointSettings asked, EndpointIpamConfig ipam)
+            LiveSandbox live,
+            ContainerRecord container,
+            LocalNetwork network,
+            EndpointSettings requested,
+            EndpointIpamConfig ipam)
             throws IOException {
         EndpointSettings.Builder settings =
-                asked.toBuilder().setNetworkId(network.id()).setEndpointId(randomId());
+                requested.toBuilder().setNetworkId(network.id()).setEndpointId(randomId());
         SandboxEndpoint.Builder endpoint =
                 SandboxEndpoint.newBuilder().setNetworkId(network.id()).setNetworkName(network.name());
         network.join(container.getId(), member(container.getName(), settings.build()));
@@ -726,8 +731,8 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         List<Subnet> addresses = new ArrayList<>();
         boolean done = false;
         try {
-            network.take(false, ipam.getIpv4Address()).ifPresent(addresses::add);
-            network.take(true, ipam.getIpv6Address()).ifPresent(addresses::add);
+            network.allocate(false, ipam.getIpv4Address()).ifPresent(addresses::add);
+            network.allocate(true, ipam.getIpv6Address()).ifPresent(addresses::add);
             for (Subnet address : addresses) {
                 String text = Subnet.text(address.address());
                 List<InetAddress> gateways = network.gateways(!address.isIpv4());
@@ -741,17 +746,18 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                             .setIpv6Gateway(gateway);
                 }
             }
-            String wanted =
-                    asked.getMacAddress().isEmpty() ? container.getConfig().getMacAddress() : asked.getMacAddress();
-            settings.setMacAddress(wanted.isEmpty() ? hardwareOf(addresses) : hardware(wanted));
+            String wanted = requested.getMacAddress().isEmpty()
+                    ? container.getConfig().getMacAddress()
+                    : requested.getMacAddress();
+            settings.setMacAddress(wanted.isEmpty() ? generateMac(addresses) : normalizeMac(wanted));
             settings.clearDnsNames();
-            if (network.isNamed()) {
-                settings.addAllDnsNames(dnsNames(container, asked));
+            if (network.hasDns()) {
+                settings.addAllDnsNames(dnsNames(container, requested));
             }
             endpoint.setLink("eth" + nextLink(live.sandbox));
-            if (network.isBranched()) {
-                settings.setMacAddress(network.branch(endpoint.getLink(), settings.getMacAddress(), addresses)
-                        .hardware());
+            if (network.usesSubInterfaces()) {
+                settings.setMacAddress(network.subInterface(endpoint.getLink(), settings.getMacAddress(), addresses)
+                        .macAddress());
             } else {
                 byte[] name = new byte[HOST_LINK_BYTES];
                 random.nextBytes(name);
@@ -765,7 +771,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             driver(network).join(network, endpoint.build(), container.getId(), requireNamespace(live));
             live.sandbox = live.sandbox.toBuilder().addEndpoints(endpoint).build();
             network.join(container.getId(), member(container.getName(), settings.build()));
-            networks.tell(network, "connect", Map.of("container", container.getId()));
+            networks.emitEvent(network, "connect", Map.of("container", container.getId()));
             done = true;
             return endpoint.build();
         } finally {
@@ -777,19 +783,19 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     private NetworkDriver driver(LocalNetwork network) {
-        return network.isOverlay() ? overlay : network.isBranched() ? branch : bridge;
+        return network.isOverlay() ? overlay : network.usesSubInterfaces() ? subInterface : bridge;
     }
 
     /**
      * Attaches a container to the gateway bridge if it needs external connectivity that its networks lack, and detaches
      * it otherwise.
      */
-    private void followOutside(Live live, ContainerRecord container) throws IOException {
+    private void syncGatewayBridge(LiveSandbox live, ContainerRecord container) throws IOException {
         boolean wanted = false;
         SandboxEndpoint there = null;
         for (SandboxEndpoint endpoint : live.sandbox.getEndpointsList()) {
             LocalNetwork network = networks.requireNetwork(endpoint.getNetworkId());
-            if (network.isOutside()) {
+            if (network.isGatewayBridge()) {
                 there = endpoint;
             } else if (network.isOverlay()) {
                 wanted |= !network.record().getInternal();
@@ -802,7 +808,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             join(
                     live,
                     container,
-                    networks.outside(),
+                    networks.gatewayBridge(),
                     EndpointSettings.getDefaultInstance(),
                     EndpointIpamConfig.getDefaultInstance());
         } else if (!wanted && there != null) {
@@ -811,7 +817,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /** Detaches a running container from one network. */
-    private void remove(Live live, SandboxEndpoint endpoint) throws IOException {
+    private void remove(LiveSandbox live, SandboxEndpoint endpoint) throws IOException {
         live.removal.lock();
         try {
             leave(live.sandbox.getContainerId(), endpoint);
@@ -826,7 +832,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
     }
 
-    private static NetworkNamespace requireNamespace(Live live) {
+    private static NetworkNamespace requireNamespace(LiveSandbox live) {
         NetworkNamespace namespace = live.namespace;
         if (namespace == null) {
             throw EngineException.invalid("the container uses the host network");
@@ -845,7 +851,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /** Returns a MAC address derived from the container's IPv4 address, so that it is stable across restarts. */
-    private String hardwareOf(List<Subnet> addresses) {
+    private String generateMac(List<Subnet> addresses) {
         byte[] bytes = new byte[4];
         Optional<Subnet> four = addresses.stream().filter(Subnet::isIpv4).findFirst();
         if (four.isPresent()) {
@@ -853,17 +859,17 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         } else {
             random.nextBytes(bytes);
         }
-        return hardwareOf(bytes);
+        return generateMac(bytes);
     }
 
-    private static String hardwareOf(byte[] bytes) {
+    private static String generateMac(byte[] bytes) {
         return "02:42:" + HexFormat.ofDelimiter(":").formatHex(bytes);
     }
 
-    private static Set<String> dnsNames(ContainerRecord container, EndpointSettings asked) {
+    private static Set<String> dnsNames(ContainerRecord container, EndpointSettings requested) {
         Set<String> names = new LinkedHashSet<>();
         names.add(container.getName());
-        names.addAll(asked.getAliasesList());
+        names.addAll(requested.getAliasesList());
         names.add(Networks.shortId(container.getId()));
         if (!container.getConfig().getHostname().isEmpty()) {
             names.add(container.getConfig().getHostname());
@@ -889,23 +895,23 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     private static Map<String, EndpointSettings> settings(Sandbox sandbox) {
         Map<String, EndpointSettings> settings = new HashMap<>();
-        chosen(sandbox).forEach(each -> settings.put(each.getNetworkName(), each.getSettings()));
+        userEndpoints(sandbox).forEach(each -> settings.put(each.getNetworkName(), each.getSettings()));
         return settings;
     }
 
     /** Returns the endpoints without that on the gateway bridge. */
-    private static List<SandboxEndpoint> chosen(Sandbox sandbox) {
+    private static List<SandboxEndpoint> userEndpoints(Sandbox sandbox) {
         return sandbox.getEndpointsList().stream()
-                .filter(each -> !each.getNetworkName().equals(LocalNetwork.OUTSIDE))
+                .filter(each -> !each.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE))
                 .toList();
     }
 
     /** Returns the endpoints that a container's host name resolves to. Others cannot use its ingress address. */
     private List<SandboxEndpoint> inHostsFile(Sandbox sandbox) {
-        List<SandboxEndpoint> usable = chosen(sandbox).stream()
+        List<SandboxEndpoint> usable = userEndpoints(sandbox).stream()
                 .filter(each -> !networks.isIngress(each.getNetworkId()))
                 .toList();
-        return usable.isEmpty() ? chosen(sandbox) : usable;
+        return usable.isEmpty() ? userEndpoints(sandbox) : usable;
     }
 
     private static boolean hasGateway(SandboxEndpoint endpoint) {
@@ -930,7 +936,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 endpoints.stream().filter(each -> !each.getHostLink().isEmpty()).toList());
     }
 
-    private static void setGateways(Live live) throws IOException {
+    private static void setGateways(LiveSandbox live) throws IOException {
         if (live.namespace == null) {
             return;
         }
@@ -960,7 +966,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     @Override
     public void detach(ContainerRecord container) {
-        Live live = byContainer.get(container.getId());
+        LiveSandbox live = byContainer.get(container.getId());
         if (live != null) {
             try {
                 release(live);
@@ -974,7 +980,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /** Can be retried after a failure. Nothing is released twice, because it may have been reallocated. */
-    private void release(Live live) throws IOException {
+    private void release(LiveSandbox live) throws IOException {
         live.removal.lock();
         try {
             live.released = true;
@@ -987,7 +993,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
         networks.publish(id, List.of());
         live.relayed.close();
-        for (PortReservations.Held each : live.held) {
+        for (PortReservations.Reservation each : live.reservations) {
             each.close();
         }
         while (live.sandbox.getEndpointsCount() > 0) {
@@ -997,7 +1003,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         if (live.namespace != null) {
             NetworkNamespace.delete(namespacePath(id));
         }
-        Files.deleteIfExists(folder.resolve(Networks.shortId(id) + SUFFIX));
+        Files.deleteIfExists(directory.resolve(Networks.shortId(id) + SUFFIX));
     }
 
     private void leave(String containerId, SandboxEndpoint endpoint) throws IOException {
@@ -1014,27 +1020,27 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         network.release(endpoint.getSettings().getGlobalIpv6Address());
         network.leave(containerId);
         if (network.hasAddresses()) {
-            networks.tell(network, "disconnect", Map.of("container", containerId));
+            networks.emitEvent(network, "disconnect", Map.of("container", containerId));
         }
-        if (network.isOverlay() && networks.places().detach(containerId, network.id())) {
-            networks.forget(network);
+        if (network.isOverlay() && networks.attacher().detach(containerId, network.id())) {
+            networks.removeIfUnused(network);
         }
     }
 
     // ---- names
 
     /** Starts the embedded DNS server, if the container is on a user-defined network. */
-    private void startServer(Live live, ContainerRecord container) throws IOException {
-        NetworkFiles.Resolver resolver = files.resolver(container.getHostConfig());
+    private void startDnsServer(LiveSandbox live, ContainerRecord container) throws IOException {
+        NetworkFiles.ResolvConf resolver = files.resolver(container.getHostConfig());
         live.sandbox = live.sandbox.toBuilder()
                 .clearDns()
                 .addAllDns(container.getHostConfig().getDnsList())
                 .setNdotsGiven(resolver.options().stream().anyMatch(each -> each.startsWith("ndots:")))
                 .build();
-        startServer(live);
+        startDnsServer(live);
     }
 
-    private void startServer(Live live) throws IOException {
+    private void startDnsServer(LiveSandbox live) throws IOException {
         boolean named = live.sandbox.getEndpointsList().stream()
                 .anyMatch(each ->
                         !each.getLink().isEmpty() && !each.getNetworkName().equals(LocalNetwork.BRIDGE));
@@ -1042,25 +1048,25 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         if (!named || live.server != null || namespace == null) {
             return;
         }
-        live.server = new DnsServer(
+        live.server = new EmbeddedDnsServer(
                 namespace,
-                new KnownNames(live),
+                new ContainerResolver(live),
                 files.upstreams(live.sandbox.getDnsList(), namespace, networks.host()),
                 live.sandbox.getNdotsGiven(),
                 executor);
     }
 
     /** Resolves DNS names for one container, within the networks that it is attached to. */
-    private final class KnownNames implements DnsServer.Names {
-        private final Live asking;
+    private final class ContainerResolver implements EmbeddedDnsServer.Resolver {
+        private final LiveSandbox client;
 
-        KnownNames(Live asking) {
-            this.asking = asking;
+        ContainerResolver(LiveSandbox asking) {
+            this.client = asking;
         }
 
         @Override
         public Optional<List<InetAddress>> addresses(String name) {
-            for (SandboxEndpoint own : asking.sandbox.getEndpointsList()) {
+            for (SandboxEndpoint own : client.sandbox.getEndpointsList()) {
                 Optional<List<InetAddress>> linked = linked(own, name);
                 List<InetAddress> found = linked.orElseGet(() -> inNetwork(own, name));
                 String suffix = "." + own.getNetworkName().toLowerCase(Locale.ROOT);
@@ -1086,17 +1092,17 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
 
         private List<InetAddress> inNetwork(SandboxEndpoint own, String name) {
-            if (!isNamed(own)) {
+            if (!hasDns(own)) {
                 return List.of();
             }
             List<InetAddress> found = new ArrayList<>();
-            if (networks.isNamedInSwarm(own.getNetworkId())) {
+            if (networks.hasSwarmDns(own.getNetworkId())) {
                 found.addAll(networks.cluster().addresses(own.getNetworkId(), name));
                 if (!found.isEmpty() || isOverlay(own)) {
                     return found;
                 }
             }
-            for (Live live : byContainer.values()) {
+            for (LiveSandbox live : byContainer.values()) {
                 for (SandboxEndpoint endpoint : live.sandbox.getEndpointsList()) {
                     if (endpoint.getNetworkId().equals(own.getNetworkId())
                             && endpoint.getSettings().getDnsNamesList().stream()
@@ -1113,22 +1119,22 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         @Override
         public Optional<String> name(InetAddress address) {
             String text = Subnet.text(address);
-            for (SandboxEndpoint own : asking.sandbox.getEndpointsList()) {
+            for (SandboxEndpoint own : client.sandbox.getEndpointsList()) {
                 if (networks.isIngress(own.getNetworkId())) {
                     // Tasks of all stacks share it, and must not learn each other's names.
                     continue;
                 }
-                Optional<String> name = networks.isNamedInSwarm(own.getNetworkId())
+                Optional<String> name = networks.hasSwarmDns(own.getNetworkId())
                         ? networks.cluster().name(own.getNetworkId(), address)
                         : Optional.empty();
                 if (name.isPresent()) {
                     return Optional.of(name.get() + "." + own.getNetworkName());
                 }
-                for (Live live : byContainer.values()) {
+                for (LiveSandbox live : byContainer.values()) {
                     for (SandboxEndpoint endpoint : live.sandbox.getEndpointsList()) {
                         if (endpoint.getNetworkId().equals(own.getNetworkId())
                                 && addressesOf(endpoint).contains(text)
-                                && isNamed(own)) {
+                                && hasDns(own)) {
                             return Optional.of(live.sandbox.getContainerName() + "." + own.getNetworkName());
                         }
                     }
@@ -1138,9 +1144,9 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
     }
 
-    private static boolean isNamed(SandboxEndpoint endpoint) {
+    private static boolean hasDns(SandboxEndpoint endpoint) {
         return !endpoint.getNetworkName().equals(LocalNetwork.BRIDGE)
-                && !endpoint.getNetworkName().equals(LocalNetwork.OUTSIDE);
+                && !endpoint.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE);
     }
 
     private boolean isOverlay(SandboxEndpoint endpoint) {
@@ -1156,7 +1162,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     @Override
     public void renamed(ContainerRecord container) {
-        Live live = byContainer.get(container.getId());
+        LiveSandbox live = byContainer.get(container.getId());
         if (live == null) {
             return;
         }
@@ -1187,8 +1193,8 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     // ---- more and fewer networks
 
     @Override
-    public EndpointSettings asked(EndpointSettings place) {
-        EndpointSettings.Builder asked = place.toBuilder()
+    public EndpointSettings requestedSettings(EndpointSettings place) {
+        EndpointSettings.Builder requested = place.toBuilder()
                 .clearEndpointId()
                 .clearGateway()
                 .clearIpAddress()
@@ -1199,21 +1205,21 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                 .clearDnsNames();
         if (!place.getIpAddress().isEmpty()
                 && place.getMacAddress()
-                        .equals(hardwareOf(Subnet.address(place.getIpAddress()).getAddress()))) {
-            asked.clearMacAddress();
+                        .equals(generateMac(Subnet.address(place.getIpAddress()).getAddress()))) {
+            requested.clearMacAddress();
         }
-        return asked.build();
+        return requested.build();
     }
 
     @Override
     public Map<String, PortBindings> ports(String containerId) {
-        Live live = byContainer.get(containerId);
-        return live == null ? Map.of() : shown(live.sandbox);
+        LiveSandbox live = byContainer.get(containerId);
+        return live == null ? Map.of() : portBindings(live.sandbox);
     }
 
     @Override
     public Map.Entry<String, EndpointSettings> connect(
-            ContainerRecord container, String reference, EndpointSettings asked) {
+            ContainerRecord container, String reference, EndpointSettings requested) {
         Optional<LocalNetwork> there = networks.find(reference);
         String name = networks.nameOf(reference);
         String mode = mode(container);
@@ -1239,22 +1245,22 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                     EngineException.Kind.FORBIDDEN,
                     "endpoint with name " + container.getName() + " already exists in network " + name);
         }
-        there.ifPresent(network -> checkEndpoint(network, asked));
-        Live live = byContainer.get(container.getId());
+        there.ifPresent(network -> checkEndpoint(network, requested));
+        LiveSandbox live = byContainer.get(container.getId());
         if (live == null) {
             return Map.entry(
                     name,
-                    asked.toBuilder()
+                    requested.toBuilder()
                             .setNetworkId(there.map(LocalNetwork::id).orElse(""))
                             .build());
         }
         try {
             Sandbox before = live.sandbox;
-            SandboxEndpoint made = enter(live, container, name, asked);
+            SandboxEndpoint made = joinNamedNetwork(live, container, name, requested);
             boolean done = false;
             try {
-                follow(live, container);
-                startServer(live, container);
+                syncRoutesAndPorts(live, container);
+                startDnsServer(live, container);
                 files.write(
                         container,
                         inHostsFile(live.sandbox),
@@ -1290,7 +1296,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                     EngineException.Kind.FORBIDDEN,
                     "container cannot be disconnected from host network or connected to host network");
         }
-        Live live = byContainer.get(container.getId());
+        LiveSandbox live = byContainer.get(container.getId());
         Optional<SandboxEndpoint> there = live == null
                 ? Optional.empty()
                 : live.sandbox.getEndpointsList().stream()
@@ -1304,10 +1310,10 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         if (live != null && there.isPresent()) {
             try {
                 remove(live, there.get());
-                if (network.isBranched()) {
-                    Branches.delete(requireNamespace(live), there.get().getLink());
+                if (network.usesSubInterfaces()) {
+                    SubInterfaces.delete(requireNamespace(live), there.get().getLink());
                 }
-                follow(live, container);
+                syncRoutesAndPorts(live, container);
                 files.writeHosts(container, inHostsFile(live.sandbox), hostGateway(live.sandbox), links(live, false));
                 save(live);
             } catch (IOException e) {
@@ -1321,28 +1327,29 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /** Updates routes and published ports for the container's current networks. */
-    private void follow(Live live, ContainerRecord container) throws IOException {
-        followOutside(live, container);
+    private void syncRoutesAndPorts(LiveSandbox live, ContainerRecord container) throws IOException {
+        syncGatewayBridge(live, container);
         setGateways(live);
-        Optional<SandboxEndpoint> through = publishedEndpoint(live.sandbox.getEndpointsList());
-        if (live.held.isEmpty() && through.isPresent()) {
-            publish(live, container, through.get());
+        Optional<SandboxEndpoint> viaEndpoint = publishedEndpoint(live.sandbox.getEndpointsList());
+        if (live.reservations.isEmpty() && viaEndpoint.isPresent()) {
+            publish(live, container, viaEndpoint.get());
         }
-        leadPorts(live);
+        forwardPorts(live);
     }
 
     /** Forwards the reserved ports to the container. */
-    private void leadPorts(Live live) throws IOException {
+    private void forwardPorts(LiveSandbox live) throws IOException {
         networks.publish(live.sandbox.getContainerId(), rules(live.sandbox));
-        for (PortReservations.Held each : live.held) {
+        for (PortReservations.Reservation each : live.reservations) {
             each.listen();
         }
         relay(live);
     }
 
-    private void relay(Live live) {
+    private void relay(LiveSandbox live) {
         gatewayEndpoint(live.sandbox.getEndpointsList())
-                .ifPresent(through -> live.relayed.follow(networks.host(), ports, live.sandbox, live.held, through));
+                .ifPresent(viaEndpoint ->
+                        live.relayed.update(networks.host(), ports, live.sandbox, live.reservations, viaEndpoint));
     }
 
     // ---- after a start of the engine
@@ -1352,9 +1359,9 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         reconciler = new HostReconciler(networks.host(), networks.conditions(), this::reconcileOnce);
     }
 
-    Differences reconcileOnce(boolean ruleset, Predicate<String> due) throws IOException {
-        Differences differences = Differences.repairing(containerNames(), ruleset, due);
-        new NetworkCheck(networks, folder, byContainer.values(), differences).run(List.of());
+    NetworkDiff reconcileOnce(boolean ruleset, Predicate<String> due) throws IOException {
+        NetworkDiff differences = NetworkDiff.repairing(containerNames(), ruleset, due);
+        new NetworkCheck(networks, directory, byContainer.values(), differences).run(List.of());
         return differences;
     }
 
@@ -1381,31 +1388,31 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private void recoverSandboxes(Set<String> supposedToRun) throws IOException {
         Set<String> links = new HashSet<>();
         Set<String> used = new HashSet<>();
-        Map<String, List<Firewall.Published>> published = new HashMap<>();
+        Map<String, List<Firewall.PortMapping>> published = new HashMap<>();
         Set<Path> kept = new HashSet<>();
         for (Sandbox sandbox : load()) {
             String id = sandbox.getContainerId();
             Path path = namespacePath(id);
             boolean host = sandbox.getMode().equals(LocalNetwork.HOST);
-            if (!supposedToRun.contains(id) || !(host || NetworkNamespace.isAt(path))) {
+            if (!supposedToRun.contains(id) || !(host || NetworkNamespace.existsAt(path))) {
                 continue;
             }
-            Live live = new Live(sandbox, host ? null : NetworkNamespace.at(path));
-            takeOver(live);
+            LiveSandbox live = new LiveSandbox(sandbox, host ? null : NetworkNamespace.at(path));
+            restoreSandbox(live);
             byContainer.put(id, live);
             kept.add(path);
-            kept.add(folder.resolve(path.getFileName() + SUFFIX));
+            kept.add(directory.resolve(path.getFileName() + SUFFIX));
             for (SandboxEndpoint endpoint : sandbox.getEndpointsList()) {
                 links.add(endpoint.getHostLink());
                 used.add(endpoint.getNetworkId());
             }
-            List<Firewall.Published> rules = rules(sandbox);
+            List<Firewall.PortMapping> rules = rules(sandbox);
             if (!rules.isEmpty()) {
                 published.put(id, rules);
             }
         }
         links.remove("");
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(folder)) {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory)) {
             for (Path each : all) {
                 if (!kept.contains(each)) {
                     NetworkNamespace.delete(each);
@@ -1413,9 +1420,9 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             }
         }
         networks.recover(links, published, used);
-        for (Live live : byContainer.values()) {
+        for (LiveSandbox live : byContainer.values()) {
             try {
-                startServer(live);
+                startDnsServer(live);
             } catch (IOException e) {
                 LOG.error(
                         "dns: failed to start the embedded server of container {}: {}",
@@ -1427,7 +1434,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     private List<Sandbox> load() throws IOException {
         List<Sandbox> sandboxes = new ArrayList<>();
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(folder, "*" + SUFFIX)) {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, "*" + SUFFIX)) {
             for (Path file : all) {
                 try {
                     sandboxes.add(Sandbox.parseFrom(Files.readAllBytes(file)));
@@ -1440,13 +1447,13 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     }
 
     /** Restores the addresses, endpoints and port reservations of a saved sandbox. */
-    private void takeOver(Live live) {
+    private void restoreSandbox(LiveSandbox live) {
         String id = live.sandbox.getContainerId();
         for (SandboxEndpoint endpoint : live.sandbox.getEndpointsList()) {
             try {
                 LocalNetwork network = networks.requireNetwork(endpoint.getNetworkId());
                 for (String address : addressesOf(endpoint)) {
-                    network.take(!Subnet.parse(address + "/0").isIpv4(), address);
+                    network.allocate(!Subnet.parse(address + "/0").isIpv4(), address);
                 }
                 network.join(id, member(live.sandbox.getContainerName(), endpoint.getSettings()));
                 if (live.namespace != null && !endpoint.getLink().isEmpty()) {
@@ -1466,12 +1473,12 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         for (SandboxPort port : live.sandbox.getPortsList()) {
             try {
                 // What it led to before, it leads to still.
-                for (PortReservations.Held each : ports.hold(
+                for (PortReservations.Reservation each : ports.reserve(
                         port.getProtocol(),
                         List.of(Subnet.address(port.getHostIp())),
                         port.getHostPort(),
                         port.getHostPort())) {
-                    live.held.add(each);
+                    live.reservations.add(each);
                     each.listen();
                 }
             } catch (IOException e) {
@@ -1490,15 +1497,15 @@ public final class LocalNetworking implements Networking, AutoCloseable {
      *
      * @param given the managers' allocations; empty on a worker
      */
-    public List<Differences.Difference> differences(List<GivenAddress> given) throws IOException {
-        Differences differences = new Differences(containerNames());
+    public List<NetworkDiff.Difference> differences(List<AllocatedAddress> given) throws IOException {
+        NetworkDiff differences = new NetworkDiff(containerNames());
         try {
-            new NetworkCheck(networks, folder, List.copyOf(byContainer.values()), differences).run(given);
+            new NetworkCheck(networks, directory, List.copyOf(byContainer.values()), differences).run(given);
             return differences.found();
         } catch (IOException | UncheckedIOException e) {
             Throwable cause = e instanceof UncheckedIOException ? e.getCause() : e;
-            if (cause instanceof LinuxException gone && gone.number() == LinuxException.ENOENT) {
-                return List.of(new Differences.Difference(
+            if (cause instanceof LinuxException gone && gone.errno() == LinuxException.ENOENT) {
+                return List.of(new NetworkDiff.Difference(
                         "this host",
                         "a container stopped during the check: " + gone.getMessage(),
                         "run the check again"));
@@ -1510,22 +1517,22 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     /** Closes the sockets. Running containers keep their sandboxes; if there are none, the host is cleaned up. */
     @Override
     public void close() throws IOException {
-        letGo();
+        closeSockets();
         networks.close();
     }
 
     /** Closes sockets, as the end of the process does. */
-    public void letGo() throws IOException {
+    public void closeSockets() throws IOException {
         HostReconciler current = reconciler;
         if (current != null) {
             current.close();
         }
-        for (Live live : byContainer.values()) {
+        for (LiveSandbox live : byContainer.values()) {
             if (live.server != null) {
                 live.server.close();
             }
             live.relayed.close();
-            for (PortReservations.Held each : live.held) {
+            for (PortReservations.Reservation each : live.reservations) {
                 each.close();
             }
         }

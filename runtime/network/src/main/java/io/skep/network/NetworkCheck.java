@@ -2,16 +2,16 @@ package io.skep.network;
 
 import io.skep.engine.record.Sandbox;
 import io.skep.engine.record.SandboxEndpoint;
+import io.skep.network.dns.DnsClient;
+import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.Bridges;
-import io.skep.network.kernel.Differences;
-import io.skep.network.kernel.FilterComparison;
-import io.skep.network.kernel.Inventory;
 import io.skep.network.kernel.Netlink;
+import io.skep.network.kernel.NetworkDiff;
+import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.names.DnsClient;
-import io.skep.network.names.DnsServer;
-import io.skep.network.overlay.GivenAddress;
+import io.skep.network.overlay.AllocatedAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;
@@ -40,7 +40,7 @@ final class NetworkCheck {
     private static final int NAMES_MAX = 100;
 
     /** The sandbox of a running container, as the check needs it. */
-    interface Place {
+    interface CheckedSandbox {
         Sandbox sandbox();
 
         /** Returns null for that of the host. */
@@ -48,121 +48,121 @@ final class NetworkCheck {
         NetworkNamespace namespace();
 
         /** Returns the resolver of its embedded DNS server, or null if it has none. */
-        DnsServer.@Nullable Names names();
+        EmbeddedDnsServer.@Nullable Resolver resolver();
 
         /** Runs a step while its endpoints cannot change; returns false, without waiting, if they are changing. */
-        boolean whileStable(Differences.Step step) throws IOException;
+        boolean whileStable(NetworkDiff.Step step) throws IOException;
 
         /** Adds its default routes again, if they use this endpoint. */
         void restoreGateways(SandboxEndpoint endpoint) throws IOException;
     }
 
     private final Networks networks;
-    private final Path folder;
-    private final Collection<? extends Place> places;
-    private final Differences differences;
+    private final Path directory;
+    private final Collection<? extends CheckedSandbox> sandboxes;
+    private final NetworkDiff differences;
 
     /**
      * @param folder directory of the container namespaces
      * @param places sandboxes of all running containers
      */
-    NetworkCheck(Networks networks, Path folder, Collection<? extends Place> places, Differences differences) {
+    NetworkCheck(Networks networks, Path folder, Collection<? extends CheckedSandbox> places, NetworkDiff differences) {
         this.networks = networks;
-        this.folder = folder;
-        this.places = places;
+        this.directory = folder;
+        this.sandboxes = places;
         this.differences = differences;
     }
 
     /** The reconciler leaves out what it never repairs: the inside of containers, and leftovers. */
-    void run(List<GivenAddress> given) throws IOException {
+    void run(List<AllocatedAddress> given) throws IOException {
         Set<String> links = new HashSet<>(networks.compareBridges(differences));
-        for (Place place : places) {
-            if (!place.whileStable(() -> compareVeths(place))) {
+        for (CheckedSandbox checked : sandboxes) {
+            if (!checked.whileStable(() -> compareVeths(checked))) {
                 differences.postpone();
             }
         }
         if (!differences.isRepairing()) {
-            for (Place place : places) {
-                compareInside(place, links);
+            for (CheckedSandbox checked : sandboxes) {
+                compareInside(checked, links);
             }
             compareLinks(links);
             compareNamespaces();
         }
-        Path drafts = folder.resolveSibling(differences.isRepairing() ? "network-repair" : "network-check");
-        try (FilterComparison comparison = new FilterComparison(drafts, differences)) {
+        Path drafts = directory.resolveSibling(differences.isRepairing() ? "network-repair" : "network-check");
+        try (NftablesComparison comparison = new NftablesComparison(drafts, differences)) {
             networks.compare(comparison, given);
         }
     }
 
-    private String where(Place place, SandboxEndpoint endpoint) {
-        return differences.container(place.sandbox().getContainerId()) + " in network " + endpoint.getNetworkName();
+    private String where(CheckedSandbox checked, SandboxEndpoint endpoint) {
+        return differences.container(checked.sandbox().getContainerId()) + " in network " + endpoint.getNetworkName();
     }
 
-    private void compareVeths(Place place) throws IOException {
-        NetworkNamespace namespace = place.namespace();
-        for (SandboxEndpoint endpoint : place.sandbox().getEndpointsList()) {
+    private void compareVeths(CheckedSandbox checked) throws IOException {
+        NetworkNamespace namespace = checked.namespace();
+        for (SandboxEndpoint endpoint : checked.sandbox().getEndpointsList()) {
             LocalNetwork network = networks.byId(endpoint.getNetworkId());
-            if (namespace != null && network != null && network.isBridge() && network.made()) {
-                Bridges.Cable cable = BridgeDriver.cable(network, endpoint);
-                networks.bridges().reconcile(differences, where(place, endpoint), cable, () -> {
-                    networks.bridges().plug(namespace, cable);
-                    place.restoreGateways(endpoint);
+            if (namespace != null && network != null && network.isBridge() && network.provisioned()) {
+                Bridges.VethPair cable = BridgeDriver.vethPair(network, endpoint);
+                networks.bridges().reconcile(differences, where(checked, endpoint), cable, () -> {
+                    networks.bridges().addVeth(namespace, cable);
+                    checked.restoreGateways(endpoint);
                 });
             }
         }
     }
 
     /** @param links gets the names of the container's links on the host */
-    private void compareInside(Place place, Set<String> links) throws IOException {
-        NetworkNamespace namespace = place.namespace();
+    private void compareInside(CheckedSandbox checked, Set<String> links) throws IOException {
+        NetworkNamespace namespace = checked.namespace();
         if (namespace == null) {
             return;
         }
-        String id = place.sandbox().getContainerId();
+        String id = checked.sandbox().getContainerId();
         Path file = namespace.path();
-        if (file == null || !NetworkNamespace.isAt(file)) {
+        if (file == null || !NetworkNamespace.existsAt(file)) {
             differences.add(
                     differences.container(id),
                     "network namespace is missing (" + file + ")",
-                    Differences.RESTART_CONTAINER);
+                    NetworkDiff.RESTART_CONTAINER);
             return;
         }
-        Inventory container = Inventory.of(namespace);
-        for (SandboxEndpoint endpoint : place.sandbox().getEndpointsList()) {
+        NetworkInventory container = NetworkInventory.of(namespace);
+        for (SandboxEndpoint endpoint : checked.sandbox().getEndpointsList()) {
             LocalNetwork network = networks.requireNetwork(endpoint.getNetworkId());
-            String where = where(place, endpoint);
+            String where = where(checked, endpoint);
             if (network.isBridge()) {
-                Bridges.Cable cable = BridgeDriver.cable(network, endpoint);
+                Bridges.VethPair cable = BridgeDriver.vethPair(network, endpoint);
                 links.add(cable.hostLink());
                 container.compareContainerEnd(differences, where, cable);
-            } else if (network.isBranched()) {
+            } else if (network.usesSubInterfaces()) {
                 container.compareLink(
                         differences,
                         where,
                         endpoint.getLink(),
                         NetworkDriver.addresses(endpoint.getSettings()),
-                        Differences.RESTART_CONTAINER);
+                        NetworkDiff.RESTART_CONTAINER);
             }
         }
-        for (InetAddress gateway : LocalNetworking.gateways(place.sandbox())) {
+        for (InetAddress gateway : LocalNetworking.gateways(checked.sandbox())) {
             Subnet all = Subnet.parse(gateway.getAddress().length == 4 ? "0.0.0.0/0" : "::/0");
             if (!container.routes(all, gateway)) {
                 differences.add(
                         differences.container(id),
                         "default route via " + Subnet.text(gateway) + " is missing",
-                        Differences.RESTART_CONTAINER);
+                        NetworkDiff.RESTART_CONTAINER);
             }
         }
-        DnsServer.Names names = place.names();
+        EmbeddedDnsServer.Resolver names = checked.resolver();
         if (names != null) {
-            compareNames(differences.container(id), namespace, place.sandbox(), names);
+            compareNames(differences.container(id), namespace, checked.sandbox(), names);
         }
     }
 
     // ---- names
 
     /** Queries the embedded DNS server from inside the container. */
-    private void compareNames(String who, NetworkNamespace namespace, Sandbox sandbox, DnsServer.Names names)
+    private void compareNames(String who, NetworkNamespace namespace, Sandbox sandbox, EmbeddedDnsServer.Resolver names)
             throws IOException {
         Map<String, Set<InetAddress>> wanted = new HashMap<>();
         for (String name : namesFor(sandbox)) {
@@ -183,11 +183,11 @@ final class NetworkCheck {
                             who,
                             "name " + each.getKey() + " resolves to " + text(answer) + " instead of "
                                     + text(each.getValue()),
-                            Differences.RESTART_ENGINE);
+                            NetworkDiff.RESTART_ENGINE);
                 }
             }
         } catch (SocketTimeoutException e) {
-            differences.add(who, "embedded DNS server 127.0.0.11 does not respond", Differences.RESTART_ENGINE);
+            differences.add(who, "embedded DNS server 127.0.0.11 does not respond", NetworkDiff.RESTART_ENGINE);
         }
     }
 
@@ -198,7 +198,7 @@ final class NetworkCheck {
                 all.addAll(networks.cluster().names(own.getNetworkId()));
                 continue;
             }
-            for (Place other : places) {
+            for (CheckedSandbox other : sandboxes) {
                 other.sandbox().getEndpointsList().stream()
                         .filter(each -> each.getNetworkId().equals(own.getNetworkId()))
                         .forEach(each -> all.addAll(each.getSettings().getDnsNamesList()));
@@ -217,7 +217,7 @@ final class NetworkCheck {
 
     private void compareLinks(Set<String> wanted) throws IOException {
         for (Netlink.Link link : differences.inventory(networks.host()).links()) {
-            if (networks.bridges().made(link) && !wanted.contains(link.name())) {
+            if (networks.bridges().isOwned(link) && !wanted.contains(link.name())) {
                 differences.add(
                         "this host",
                         "interface " + link.name() + " is stale: no container or network uses it",
@@ -227,18 +227,18 @@ final class NetworkCheck {
     }
 
     private void compareNamespaces() throws IOException {
-        Set<Path> known = places.stream()
-                .map(Place::namespace)
+        Set<Path> known = sandboxes.stream()
+                .map(CheckedSandbox::namespace)
                 .filter(each -> each != null && each.path() != null)
                 .map(NetworkNamespace::path)
                 .collect(Collectors.toSet());
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(folder)) {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory)) {
             for (Path each : all) {
-                if (!known.contains(each) && NetworkNamespace.isAt(each)) {
+                if (!known.contains(each) && NetworkNamespace.existsAt(each)) {
                     differences.add(
                             "this host",
                             "stale network namespace of a stopped container (" + each + ")",
-                            Differences.RESTART_ENGINE);
+                            NetworkDiff.RESTART_ENGINE);
                 }
             }
         }

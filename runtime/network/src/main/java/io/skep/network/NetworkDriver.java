@@ -4,7 +4,7 @@ import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.overlay.Endpoint;
+import io.skep.network.overlay.OverlayEndpoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,8 +23,8 @@ interface NetworkDriver {
             throws IOException;
 
     /** Returns an endpoint in the form that is gossiped to other nodes. */
-    static Endpoint endpoint(SandboxEndpoint endpoint, String container) {
-        return new Endpoint(
+    static OverlayEndpoint endpoint(SandboxEndpoint endpoint, String container) {
+        return new OverlayEndpoint(
                 endpoint.getSettings().getEndpointId(),
                 container,
                 endpoint.getHostLink(),

@@ -1,13 +1,13 @@
 package io.skep.network;
 
-import io.skep.common.Mounted;
+import io.skep.common.OciMount;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.SandboxEndpoint;
+import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.names.DnsServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  */
 public final class NetworkFiles {
     /** The name server in the container's own namespace. */
-    static final String OWN_SERVER = "127.0.0.11";
+    static final String EMBEDDED_SERVER = "127.0.0.11";
 
     private static final List<String> PUBLIC_SERVERS = List.of("8.8.8.8", "8.8.4.4");
     private static final String LOCAL = """
@@ -51,19 +51,19 @@ public final class NetworkFiles {
     }
 
     /** The contents of a resolv.conf file. */
-    record Resolver(List<String> servers, List<String> search, List<String> options) {
-        Resolver {
+    record ResolvConf(List<String> servers, List<String> search, List<String> options) {
+        ResolvConf {
             servers = List.copyOf(servers);
             search = List.copyOf(search);
             options = List.copyOf(options);
         }
 
-        static Resolver parse(List<String> lines) {
+        static ResolvConf parse(List<String> lines) {
             List<String> servers = new ArrayList<>();
             List<String> search = new ArrayList<>();
             Set<String> options = new LinkedHashSet<>();
             for (String line : lines) {
-                List<String> words = Networks.words(line);
+                List<String> words = Networks.splitWords(line);
                 if (words.size() < 2) {
                     continue;
                 }
@@ -74,7 +74,7 @@ public final class NetworkFiles {
                     default -> {}
                 }
             }
-            return new Resolver(servers, search, List.copyOf(options));
+            return new ResolvConf(servers, search, List.copyOf(options));
         }
 
         String text() {
@@ -100,7 +100,7 @@ public final class NetworkFiles {
     }
 
     /** Returns the host's DNS servers, those behind a local stub rather than the stub. */
-    public static List<InetAddress> nameServersOfHost() throws IOException {
+    public static List<InetAddress> hostDnsServers() throws IOException {
         return HostResolver.addresses(HostResolver.SYSTEM.uplink().servers());
     }
 
@@ -108,22 +108,24 @@ public final class NetworkFiles {
      * Returns the servers that a container's embedded DNS server forwards to. Those given for the container are reached
      * from its namespace, all others from the host's.
      */
-    Supplier<List<DnsServer.Upstream>> upstreams(
+    Supplier<List<EmbeddedDnsServer.Upstream>> upstreams(
             List<String> given, NetworkNamespace container, NetworkNamespace host) {
         NetworkNamespace from = given.isEmpty() ? host : container;
         List<String> fixed = given.isEmpty() ? settings.dns() : given;
         return () -> (fixed.isEmpty() ? hostResolver.localServers() : HostResolver.addresses(fixed))
-                .stream().map(server -> new DnsServer.Upstream(server, from)).toList();
+                .stream()
+                        .map(server -> new EmbeddedDnsServer.Upstream(server, from))
+                        .toList();
     }
 
     /** Returns a container's DNS configuration: its own settings, else the engine's, else the host's. */
-    Resolver resolver(HostConfig host) throws IOException {
-        Resolver ofHost = host.getNetworkMode().equals("host") ? hostResolver.local() : hostResolver.uplink();
+    ResolvConf resolver(HostConfig host) throws IOException {
+        ResolvConf ofHost = host.getNetworkMode().equals("host") ? hostResolver.local() : hostResolver.uplink();
         List<String> servers = first(host.getDnsList(), settings.dns(), ofHost.servers());
         List<String> search = first(host.getDnsSearchList(), settings.dnsSearch(), ofHost.search());
         List<String> options = first(host.getDnsOptionsList(), settings.dnsOptions(), ofHost.options());
         // A single dot takes the search list away.
-        return new Resolver(servers, search.equals(List.of(".")) ? List.of() : search, options);
+        return new ResolvConf(servers, search.equals(List.of(".")) ? List.of() : search, options);
     }
 
     private static List<String> first(List<String> asked, List<String> usual, List<String> host) {
@@ -131,14 +133,14 @@ public final class NetworkFiles {
     }
 
     /** Writes all three files of a container and returns how they are mounted. */
-    List<Mounted> write(
+    List<OciMount> write(
             ContainerRecord container,
             List<SandboxEndpoint> endpoints,
             boolean ownServer,
             String gateway,
-            List<Link> links)
+            List<LegacyLink> links)
             throws IOException {
-        Path own = containers.of(container.getId());
+        Path own = containers.directory(container.getId());
         Files.createDirectories(own);
         boolean host = container.getHostConfig().getNetworkMode().equals("host");
         writeHosts(container, endpoints, gateway, links);
@@ -148,18 +150,18 @@ public final class NetworkFiles {
                                 ? Networks.shortId(container.getId())
                                 : container.getConfig().getHostname())
                         + "\n");
-        Resolver resolver = resolver(container.getHostConfig());
+        ResolvConf resolver = resolver(container.getHostConfig());
         if (ownServer) {
             List<String> options = new ArrayList<>(resolver.options());
             if (options.stream().noneMatch(each -> each.startsWith("ndots:"))) {
                 options.add("ndots:0");
             }
-            resolver = new Resolver(List.of(OWN_SERVER), resolver.search(), options);
+            resolver = new ResolvConf(List.of(EMBEDDED_SERVER), resolver.search(), options);
         } else if (!host) {
             List<String> reachable = resolver.servers().stream()
                     .filter(each -> !isLoopback(each))
                     .toList();
-            resolver = new Resolver(
+            resolver = new ResolvConf(
                     reachable.isEmpty() ? PUBLIC_SERVERS : reachable, resolver.search(), resolver.options());
         }
         Files.writeString(own.resolve("resolv.conf"), resolver.text());
@@ -176,9 +178,9 @@ public final class NetworkFiles {
      * to has another address.
      */
     synchronized void writeHosts(
-            ContainerRecord container, List<SandboxEndpoint> endpoints, String gateway, List<Link> links)
+            ContainerRecord container, List<SandboxEndpoint> endpoints, String gateway, List<LegacyLink> links)
             throws IOException {
-        Path file = containers.of(container.getId()).resolve("hosts");
+        Path file = containers.directory(container.getId()).resolve("hosts");
         HostConfig host = container.getHostConfig();
         StringBuilder text = new StringBuilder();
         if (host.getNetworkMode().equals("host")) {
@@ -205,7 +207,7 @@ public final class NetworkFiles {
                 }
             }
         }
-        for (Link link : links) {
+        for (LegacyLink link : links) {
             text.append(link.address())
                     .append('\t')
                     .append(String.join(" ", link.names()))
@@ -233,11 +235,11 @@ public final class NetworkFiles {
         return equals >= 0 ? equals : extra.indexOf(':');
     }
 
-    List<Mounted> mounts(String containerId, boolean readOnly) {
-        Path own = containers.of(containerId);
-        List<Mounted> mounts = new ArrayList<>();
+    List<OciMount> mounts(String containerId, boolean readOnly) {
+        Path own = containers.directory(containerId);
+        List<OciMount> mounts = new ArrayList<>();
         for (String name : List.of("resolv.conf", "hostname", "hosts")) {
-            mounts.add(new Mounted(
+            mounts.add(new OciMount(
                     "/etc/" + name,
                     "bind",
                     own.resolve(name).toString(),

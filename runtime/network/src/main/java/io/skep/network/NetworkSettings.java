@@ -24,8 +24,8 @@ public record NetworkSettings(
         List<String> dnsSearch,
         List<String> dnsOptions) {
     /** What there is without any configuration. */
-    public static final NetworkSettings USUAL = new NetworkSettings(
-            List.of(), DefaultBridge.USUAL, true, List.of(), Map.of(), List.of(), List.of(), List.of());
+    public static final NetworkSettings DEFAULT = new NetworkSettings(
+            List.of(), DefaultBridge.DEFAULT, true, List.of(), Map.of(), List.of(), List.of(), List.of());
 
     public NetworkSettings {
         pools = List.copyOf(pools);
@@ -51,11 +51,11 @@ public record NetworkSettings(
     /**
      * Settings of the default bridge network.
      *
-     * @param link {@value #NOWHERE} to disable the network, the name of a user-managed bridge, or empty for a bridge
+     * @param link {@value #DISABLED} to disable the network, the name of a user-managed bridge, or empty for a bridge
      *     that the engine creates
      * @param ipv6 empty if IPv6 is disabled
      * @param mtu 0 for the default
-     * @param communication whether inter-container communication (icc) is enabled
+     * @param icc whether inter-container communication (icc) is enabled
      * @param masquerade whether IP masquerading is enabled
      * @param bindAddress default host address for published ports; empty for all addresses
      */
@@ -64,20 +64,21 @@ public record NetworkSettings(
             Addresses ipv4,
             Optional<Addresses> ipv6,
             int mtu,
-            boolean communication,
+            boolean icc,
             boolean masquerade,
             String bindAddress) {
         /** Stands for no bridge at all. */
-        public static final String NOWHERE = "none";
+        public static final String DISABLED = "none";
 
-        static final DefaultBridge USUAL = new DefaultBridge("", Addresses.USUAL, Optional.empty(), 0, true, true, "");
+        static final DefaultBridge DEFAULT =
+                new DefaultBridge("", Addresses.DEFAULT, Optional.empty(), 0, true, true, "");
 
-        boolean isWanted() {
-            return !link.equals(NOWHERE);
+        boolean isEnabled() {
+            return !link.equals(DISABLED);
         }
 
-        boolean isOfOthers() {
-            return isWanted() && !link.isEmpty();
+        boolean isUserManaged() {
+            return isEnabled() && !link.isEmpty();
         }
     }
 
@@ -89,6 +90,6 @@ public record NetworkSettings(
      * @param gateway default gateway of containers, instead of the bridge
      */
     public record Addresses(String bridge, String range, String gateway) {
-        public static final Addresses USUAL = new Addresses("", "", "");
+        public static final Addresses DEFAULT = new Addresses("", "", "");
     }
 }

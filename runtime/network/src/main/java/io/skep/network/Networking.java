@@ -1,7 +1,7 @@
 package io.skep.network;
 
 import io.skep.common.EngineException;
-import io.skep.common.Mounted;
+import io.skep.common.OciMount;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.PortBindings;
@@ -21,13 +21,13 @@ public interface Networking {
      * @param files bind mounts such as /etc/hosts
      * @param environment environment variables for legacy links
      */
-    record Attached(
+    record AttachResult(
             String namespace,
             Map<String, EndpointSettings> endpoints,
             Map<String, PortBindings> ports,
-            List<Mounted> files,
+            List<OciMount> files,
             List<String> environment) {
-        public Attached {
+        public AttachResult {
             endpoints = Map.copyOf(endpoints);
             ports = Map.copyOf(ports);
             files = List.copyOf(files);
@@ -35,21 +35,21 @@ public interface Networking {
         }
 
         /** An attachment without ports and links. */
-        public Attached(String namespace, Map<String, EndpointSettings> endpoints, List<Mounted> files) {
+        public AttachResult(String namespace, Map<String, EndpointSettings> endpoints, List<OciMount> files) {
             this(namespace, endpoints, Map.of(), files, List.of());
         }
     }
 
     /** Validates the network settings of a container that is being created. */
-    void check(ContainerRecord container);
+    void validate(ContainerRecord container);
 
     /** Returns the networks that a container will be in, by their names, when it is created. */
-    default Map<String, EndpointSettings> planned(ContainerRecord container) {
+    default Map<String, EndpointSettings> plannedEndpoints(ContainerRecord container) {
         return container.getEndpointsMap();
     }
 
     /** Creates the container's sandbox and endpoints, before it starts. */
-    Attached attach(ContainerRecord container);
+    AttachResult attach(ContainerRecord container);
 
     /** Removes the container's sandbox, if it has one. */
     void detach(ContainerRecord container);
@@ -68,7 +68,7 @@ public interface Networking {
      * @return the network's name and the container's endpoint
      */
     default Map.Entry<String, EndpointSettings> connect(
-            ContainerRecord container, String network, EndpointSettings asked) {
+            ContainerRecord container, String network, EndpointSettings requested) {
         throw EngineException.notFound("network " + network + " not found");
     }
 
@@ -78,8 +78,8 @@ public interface Networking {
     }
 
     /** Returns an endpoint's settings without the values that were assigned to it. */
-    default EndpointSettings asked(EndpointSettings place) {
-        return place;
+    default EndpointSettings requestedSettings(EndpointSettings endpoint) {
+        return endpoint;
     }
 
     /** Returns the ports of the host that are a container's at the moment. */

@@ -10,18 +10,18 @@ import io.skep.engine.record.NetworkIpamConfig;
 import io.skep.engine.record.NetworkRecord;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.SearchPath;
-import io.skep.network.kernel.Branches;
 import io.skep.network.kernel.Bridges;
-import io.skep.network.kernel.Differences;
-import io.skep.network.kernel.FilterComparison;
 import io.skep.network.kernel.Firewall;
-import io.skep.network.kernel.HostEcho;
+import io.skep.network.kernel.IcmpPinger;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.PortReservations;
+import io.skep.network.kernel.SubInterfaces;
 import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.Sysctl;
+import io.skep.network.overlay.AllocatedAddress;
 import io.skep.network.overlay.ClusterNetworks;
-import io.skep.network.overlay.GivenAddress;
 import io.skep.network.overlay.OverlayNetwork;
 import io.skep.network.probe.DataPathMonitor;
 import io.skep.network.service.KernelServiceNetwork;
@@ -77,7 +77,7 @@ public final class Networks implements AutoCloseable {
     private static final int MTU_MAX = 65535;
     private static final Set<String> OPTIONS = Set.of(
             LocalNetwork.OPTION_NAME,
-            LocalNetwork.OPTION_COMMUNICATION,
+            LocalNetwork.OPTION_ICC,
             LocalNetwork.OPTION_MASQUERADE,
             LocalNetwork.OPTION_BINDING,
             LocalNetwork.OPTION_DEFAULT,
@@ -86,8 +86,8 @@ public final class Networks implements AutoCloseable {
     /** Private subnets, beginning with those that Docker takes last, so that both find room on one host. */
     private static final List<NetworkSettings.Pool> POOLS = pools();
 
-    private final Path folder;
-    private final Path rulesMark;
+    private final Path directory;
+    private final Path rulesMarker;
     private final NetworkSettings settings;
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
@@ -102,12 +102,12 @@ public final class Networks implements AutoCloseable {
     /** Networks whose bridge could not be created at the start. Guarded by {@link #lock}. */
     private final Set<LocalNetwork> unrecovered = new HashSet<>();
 
-    private final Path clusterFolder;
+    private final Path clusterDirectory;
     private final DataPathMonitor dataPath;
     private volatile @Nullable ClusterNetworks cluster;
-    private volatile SwarmPlaces places = SwarmPlaces.NONE;
+    private volatile SwarmNetworkAttacher attacher = SwarmNetworkAttacher.NONE;
     private final Map<String, LocalNetwork> byId = new ConcurrentHashMap<>();
-    private final Map<String, List<Firewall.Published>> published = new ConcurrentHashMap<>();
+    private final Map<String, List<Firewall.PortMapping>> published = new ConcurrentHashMap<>();
 
     /**
      * Loads all network records. The host is not changed before {@link #recover}.
@@ -127,9 +127,9 @@ public final class Networks implements AutoCloseable {
             NodeConditions conditions)
             throws IOException {
         this.conditions = conditions;
-        this.folder = folder;
-        this.rulesMark = execRoot.resolve("network-rules");
-        this.clusterFolder = execRoot.resolve("cluster-networks");
+        this.directory = folder;
+        this.rulesMarker = execRoot.resolve("network-rules");
+        this.clusterDirectory = execRoot.resolve("cluster-networks");
         this.host = host;
         this.settings = settings;
         this.clock = clock;
@@ -141,7 +141,7 @@ public final class Networks implements AutoCloseable {
                 host, () -> Optional.ofNullable(cluster).flatMap(ClusterNetworks::probeTargets), conditions);
         Files.createDirectories(folder);
         load();
-        predefine();
+        createPredefined();
     }
 
     /** Creates networks whose conditions nobody reads. */
@@ -181,7 +181,7 @@ public final class Networks implements AutoCloseable {
     // ---- records
 
     private void load() throws IOException {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*" + RECORD)) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + RECORD)) {
             for (Path file : files) {
                 try {
                     NetworkRecord record = NetworkRecord.parseFrom(Files.readAllBytes(file));
@@ -194,21 +194,21 @@ public final class Networks implements AutoCloseable {
     }
 
     private void save(NetworkRecord record) throws IOException {
-        AtomicFiles.write(folder.resolve(record.getId() + RECORD), record.toByteArray());
+        AtomicFiles.write(directory.resolve(record.getId() + RECORD), record.toByteArray());
     }
 
-    private void predefine() throws IOException {
+    private void createPredefined() throws IOException {
         if (byName(LocalNetwork.HOST).isEmpty()) {
-            add(plain(LocalNetwork.HOST, LocalNetwork.HOST).build());
+            add(baseRecord(LocalNetwork.HOST, LocalNetwork.HOST).build());
         }
         if (byName(LocalNetwork.NONE).isEmpty()) {
-            add(plain(LocalNetwork.NONE, "null").build());
+            add(baseRecord(LocalNetwork.NONE, "null").build());
         }
         Optional<LocalNetwork> there = byName(LocalNetwork.BRIDGE);
-        if (!settings.bridge().isWanted()) {
+        if (!settings.bridge().isEnabled()) {
             if (there.isPresent()) {
                 byId.remove(there.get().id());
-                AtomicFiles.delete(folder.resolve(there.get().id() + RECORD));
+                AtomicFiles.delete(directory.resolve(there.get().id() + RECORD));
             }
             return;
         }
@@ -235,7 +235,7 @@ public final class Networks implements AutoCloseable {
         return network;
     }
 
-    private NetworkRecord.Builder plain(String name, String driver) {
+    private NetworkRecord.Builder baseRecord(String name, String driver) {
         byte[] bytes = new byte[ID_BYTES];
         random.nextBytes(bytes);
         return NetworkRecord.newBuilder()
@@ -251,20 +251,20 @@ public final class Networks implements AutoCloseable {
     /** Returns the desired default bridge: the previous one, unless the configuration or the host requires a change. */
     private NetworkRecord defaultBridge(Optional<NetworkRecord> before) throws IOException {
         NetworkSettings.DefaultBridge wanted = settings.bridge();
-        String link = wanted.isOfOthers() ? wanted.link() : ownLink(before);
+        String link = wanted.isUserManaged() ? wanted.link() : ownLink(before);
         List<NetworkIpamConfig> configs = new ArrayList<>();
         configs.add(defaultAddresses(wanted.ipv4(), link, before, false));
         if (wanted.ipv6().isPresent()) {
             configs.add(defaultAddresses(wanted.ipv6().get(), link, before, true));
         }
-        return plain(LocalNetwork.BRIDGE, LocalNetwork.BRIDGE)
+        return baseRecord(LocalNetwork.BRIDGE, LocalNetwork.BRIDGE)
                 .setLink(link)
-                .setLinkOfOthers(wanted.isOfOthers())
+                .setLinkOfOthers(wanted.isUserManaged())
                 .setEnableIpv6(wanted.ipv6().isPresent())
                 .setIpam(NetworkIpam.newBuilder().setDriver("default").addAllConfig(configs))
                 .putOptions(LocalNetwork.OPTION_DEFAULT, "true")
                 .putOptions(LocalNetwork.OPTION_NAME, link)
-                .putOptions(LocalNetwork.OPTION_COMMUNICATION, Boolean.toString(wanted.communication()))
+                .putOptions(LocalNetwork.OPTION_ICC, Boolean.toString(wanted.icc()))
                 .putOptions(LocalNetwork.OPTION_MASQUERADE, Boolean.toString(wanted.masquerade()))
                 .putOptions(
                         LocalNetwork.OPTION_BINDING, wanted.bindAddress().isEmpty() ? "0.0.0.0" : wanted.bindAddress())
@@ -291,8 +291,8 @@ public final class Networks implements AutoCloseable {
             NetworkSettings.Addresses wanted, String link, Optional<NetworkRecord> before, boolean six)
             throws IOException {
         Subnet bridge;
-        if (settings.bridge().isOfOthers()) {
-            bridge = addressOfOthers(wanted, link, six);
+        if (settings.bridge().isUserManaged()) {
+            bridge = userBridgeAddress(wanted, link, six);
         } else if (!wanted.bridge().isEmpty()) {
             bridge = Subnet.parse(wanted.bridge());
         } else if (!wanted.range().isEmpty()) {
@@ -327,7 +327,7 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Returns the address of a user-managed bridge in the configured subnet. */
-    private Subnet addressOfOthers(NetworkSettings.Addresses wanted, String link, boolean six) throws IOException {
+    private Subnet userBridgeAddress(NetworkSettings.Addresses wanted, String link, boolean six) throws IOException {
         if (!bridges.linkNames().contains(link)) {
             throw new IOException("configured bridge " + link + " not found; create it first");
         }
@@ -431,7 +431,7 @@ public final class Networks implements AutoCloseable {
         try {
             return Optional.of(requireNetwork(reference));
         } catch (EngineException e) {
-            if (e.kind() == EngineException.Kind.NOT_FOUND && places.isInSwarm()) {
+            if (e.kind() == EngineException.Kind.NOT_FOUND && attacher.isInSwarm()) {
                 return Optional.empty();
             }
             throw e;
@@ -446,7 +446,7 @@ public final class Networks implements AutoCloseable {
             return false;
         }
         try {
-            return places.hasNetwork(reference);
+            return attacher.hasNetwork(reference);
         } catch (EngineException e) {
             // A short id is no accident, and keeps working without managers. A shorter prefix may be one.
             if (reference.length() >= SHORT_ID) {
@@ -462,16 +462,16 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Sets the source of swarm network attachments for standalone containers. */
-    public void places(SwarmPlaces next) {
-        places = next;
+    public void attacher(SwarmNetworkAttacher next) {
+        attacher = next;
     }
 
-    SwarmPlaces places() {
-        return places;
+    SwarmNetworkAttacher attacher() {
+        return attacher;
     }
 
     /** Forgets a network of the swarm that no container is in. */
-    void forget(LocalNetwork network) {
+    void removeIfUnused(LocalNetwork network) {
         if (network.isOverlay()
                 && !network.record().getIngress()
                 && network.members().isEmpty()) {
@@ -485,17 +485,17 @@ public final class Networks implements AutoCloseable {
 
     /** Returns a network with the containers in it; fails as {@link #requireNetwork} does. */
     public NetworkRecord inspect(String reference) {
-        return shown(requireNetwork(reference));
+        return withMembers(requireNetwork(reference));
     }
 
-    private static NetworkRecord shown(LocalNetwork network) {
+    private static NetworkRecord withMembers(LocalNetwork network) {
         return network.record().toBuilder().putAllContainers(network.members()).build();
     }
 
     /** Returns all networks with the containers in them, the newest first. */
     public List<NetworkRecord> all() {
         return byId.values().stream()
-                .map(Networks::shown)
+                .map(Networks::withMembers)
                 .sorted(Comparator.comparing((NetworkRecord each) -> Times.of(each.getCreated()))
                         .reversed()
                         .thenComparing(NetworkRecord::getName))
@@ -508,16 +508,16 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Creates a network and returns its id. */
-    public String create(CreateNetwork asked) {
-        return create(asked, "");
+    public String create(CreateNetwork request) {
+        return create(request, "");
     }
 
     /** Creates the local instance of a swarm network, unless it exists. */
-    public void provide(String id, CreateNetwork asked) {
+    public void ensure(String id, CreateNetwork request) {
         lock.lock();
         try {
             if (!byId.containsKey(id)) {
-                create(asked, id);
+                create(request, id);
             }
         } finally {
             lock.unlock();
@@ -525,12 +525,12 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Takes note of a network that managers made and that reaches over nodes; replaces what was known of it. */
-    public void provide(NetworkRecord record) {
+    public void ensure(NetworkRecord record) {
         lock.lock();
         try {
             LocalNetwork there = byId.get(record.getId());
             if (there == null) {
-                tell(add(record), "create", Map.of());
+                emitEvent(add(record), "create", Map.of());
             } else if (!there.record().equals(record) && there.members().isEmpty()) {
                 add(record);
             }
@@ -542,20 +542,20 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Returns the bridge by which containers in overlay networks reach everything else. */
-    LocalNetwork outside() throws IOException {
+    LocalNetwork gatewayBridge() throws IOException {
         lock.lock();
         try {
-            Optional<LocalNetwork> there = byName(LocalNetwork.OUTSIDE);
+            Optional<LocalNetwork> there = byName(LocalNetwork.GATEWAY_BRIDGE);
             if (there.isEmpty()) {
-                boolean free = !bridges.linkNames().contains(LocalNetwork.OUTSIDE);
-                CreateNetwork.Builder asked = CreateNetwork.newBuilder()
-                        .setName(LocalNetwork.OUTSIDE)
-                        .putOptions(LocalNetwork.OPTION_COMMUNICATION, "false")
+                boolean free = !bridges.linkNames().contains(LocalNetwork.GATEWAY_BRIDGE);
+                CreateNetwork.Builder request = CreateNetwork.newBuilder()
+                        .setName(LocalNetwork.GATEWAY_BRIDGE)
+                        .putOptions(LocalNetwork.OPTION_ICC, "false")
                         .putOptions(LocalNetwork.OPTION_MASQUERADE, "true");
                 if (free) {
-                    asked.putOptions(LocalNetwork.OPTION_NAME, LocalNetwork.OUTSIDE);
+                    request.putOptions(LocalNetwork.OPTION_NAME, LocalNetwork.GATEWAY_BRIDGE);
                 }
-                return requireNetwork(create(asked.build()));
+                return requireNetwork(create(request.build()));
             }
             return there.get();
         } finally {
@@ -564,13 +564,13 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Returns the name of the bridge by which containers in overlay networks reach everything else. */
-    public String outsideLink() throws IOException {
-        return outside().link();
+    public String gatewayBridgeLink() throws IOException {
+        return gatewayBridge().link();
     }
 
     /** Returns the address by which this host reaches a container that is in overlay networks. */
-    public Optional<InetAddress> outsideAddress(String containerId) {
-        return byName(LocalNetwork.OUTSIDE)
+    public Optional<InetAddress> gatewayBridgeAddress(String containerId) {
+        return byName(LocalNetwork.GATEWAY_BRIDGE)
                 .map(each -> each.members().get(containerId))
                 .map(each -> Subnet.parse(each.getIpv4Address()).address());
     }
@@ -590,9 +590,9 @@ public final class Networks implements AutoCloseable {
         return network != null && network.record().getIngress();
     }
 
-    boolean isNamedInSwarm(String id) {
+    boolean hasSwarmDns(String id) {
         LocalNetwork network = byId.get(id);
-        return network != null && network.isNamedInSwarm();
+        return network != null && network.hasSwarmDns();
     }
 
     /**
@@ -624,11 +624,11 @@ public final class Networks implements AutoCloseable {
             if (cluster == null) {
                 cluster = new ClusterNetworks(
                         host,
-                        clusterFolder,
+                        clusterDirectory,
                         "skep " + tag,
                         new KernelServiceNetwork(host, new PortReservations(host), conditions),
-                        new OwnGossip(clusterFolder),
-                        new HostEcho(host));
+                        new NodeGossipFactory(clusterDirectory),
+                        new IcmpPinger(host));
                 dataPath.start();
             }
             return cluster;
@@ -645,16 +645,16 @@ public final class Networks implements AutoCloseable {
     }
 
     /** @param idInSwarm empty for a network of this host alone */
-    private String create(CreateNetwork asked, String idInSwarm) {
+    private String create(CreateNetwork request, String idInSwarm) {
         lock.lock();
         try {
-            NetworkRecord own = newRecord(asked);
+            NetworkRecord own = newRecord(request);
             NetworkRecord record = idInSwarm.isEmpty()
                     ? own
                     : own.toBuilder().setId(idInSwarm).setScope(SCOPE_SWARM).build();
             LocalNetwork network = new LocalNetwork(record);
-            if (network.isBridge() || network.isBranched()) {
-                make(network);
+            if (network.isBridge() || network.usesSubInterfaces()) {
+                provision(network);
             }
             try {
                 byId.put(record.getId(), network);
@@ -664,11 +664,11 @@ public final class Networks implements AutoCloseable {
                 }
             } catch (IOException | RuntimeException e) {
                 byId.remove(record.getId());
-                unmake(network);
-                AtomicFiles.delete(folder.resolve(record.getId() + RECORD));
+                deprovision(network);
+                AtomicFiles.delete(directory.resolve(record.getId() + RECORD));
                 throw e;
             }
-            tell(network, "create", Map.of());
+            emitEvent(network, "create", Map.of());
             return record.getId();
         } catch (IOException e) {
             throw EngineException.internal("failed to create network: " + e.getMessage(), e);
@@ -677,8 +677,8 @@ public final class Networks implements AutoCloseable {
         }
     }
 
-    private NetworkRecord newRecord(CreateNetwork asked) throws IOException {
-        String name = asked.getName().strip();
+    private NetworkRecord newRecord(CreateNetwork request) throws IOException {
+        String name = request.getName().strip();
         if (name.isEmpty()) {
             throw EngineException.invalid("invalid network name: name is empty");
         }
@@ -694,11 +694,11 @@ public final class Networks implements AutoCloseable {
         if (byName(name).isPresent()) {
             throw EngineException.conflict("network with name " + name + " already exists");
         }
-        String driver = asked.getDriver().isEmpty() || asked.getDriver().equals("default")
+        String driver = request.getDriver().isEmpty() || request.getDriver().equals("default")
                 ? LocalNetwork.BRIDGE
-                : asked.getDriver();
+                : request.getDriver();
         switch (driver) {
-            case LocalNetwork.BRIDGE, Branches.MACVLAN, Branches.IPVLAN -> {}
+            case LocalNetwork.BRIDGE, SubInterfaces.MACVLAN, SubInterfaces.IPVLAN -> {}
             case LocalNetwork.HOST, "null" ->
                 throw new EngineException(
                         EngineException.Kind.FORBIDDEN, "only one instance of \"" + driver + "\" network is allowed");
@@ -707,28 +707,28 @@ public final class Networks implements AutoCloseable {
                         "could not find plugin " + driver
                                 + " in v1 plugin registry: plugin not found: the supported network drivers are bridge, macvlan and ipvlan");
         }
-        if (asked.getIngress()) {
+        if (request.getIngress()) {
             throw EngineException.invalid("Ingress network can only be global (swarm) scoped");
         }
-        if (!asked.getScope().isEmpty() && !asked.getScope().equals("local")) {
-            throw EngineException.invalid("invalid network scope: \"" + asked.getScope() + "\"");
+        if (!request.getScope().isEmpty() && !request.getScope().equals("local")) {
+            throw EngineException.invalid("invalid network scope: \"" + request.getScope() + "\"");
         }
-        NetworkIpam ipam = asked.getIpam();
+        NetworkIpam ipam = request.getIpam();
         if (!ipam.getDriver().isEmpty() && !ipam.getDriver().equals("default")) {
             throw EngineException.notFound("could not find plugin " + ipam.getDriver()
                     + " in v1 plugin registry: plugin not found: only the default IPAM driver is supported");
         }
-        NetworkRecord.Builder record = plain(name, driver)
-                .setEnableIpv4(!asked.hasEnableIpv4() || asked.getEnableIpv4())
-                .setEnableIpv6(asked.getEnableIpv6())
-                .setInternal(asked.getInternal())
-                .setAttachable(asked.getAttachable())
-                .setConfigOnly(asked.getConfigOnly())
+        NetworkRecord.Builder record = baseRecord(name, driver)
+                .setEnableIpv4(!request.hasEnableIpv4() || request.getEnableIpv4())
+                .setEnableIpv6(request.getEnableIpv6())
+                .setInternal(request.getInternal())
+                .setAttachable(request.getAttachable())
+                .setConfigOnly(request.getConfigOnly())
                 .putAllOptions(
-                        asked.getConfigOnly() ? Map.of() : settings.options().getOrDefault(driver, Map.of()))
-                .putAllOptions(asked.getOptionsMap())
-                .putAllLabels(asked.getLabelsMap());
-        String from = asked.getConfigFrom().getNetwork();
+                        request.getConfigOnly() ? Map.of() : settings.options().getOrDefault(driver, Map.of()))
+                .putAllOptions(request.getOptionsMap())
+                .putAllLabels(request.getLabelsMap());
+        String from = request.getConfigFrom().getNetwork();
         if (!from.isEmpty()) {
             NetworkRecord source = requireNetwork(from).record();
             if (!source.getConfigOnly()) {
@@ -737,18 +737,18 @@ public final class Networks implements AutoCloseable {
                         "invalid config-from network \"" + from + "\": expected a config-only network");
             }
             ipam = source.getIpam();
-            record.setConfigFrom(asked.getConfigFrom())
+            record.setConfigFrom(request.getConfigFrom())
                     .setEnableIpv4(source.getEnableIpv4())
                     .setEnableIpv6(source.getEnableIpv6())
                     .setInternal(source.getInternal())
                     .putAllOptions(source.getOptionsMap())
                     .putAllLabels(source.getLabelsMap());
         }
-        if (asked.getConfigOnly()) {
+        if (request.getConfigOnly()) {
             return record.setIpam(ipam.toBuilder().setDriver("default")).build();
         }
-        if (LocalNetwork.isBranched(driver)) {
-            return branched(record, ipam);
+        if (LocalNetwork.usesSubInterfaces(driver)) {
+            return subInterfaceRecord(record, ipam);
         }
         checkOptions(record.getOptionsMap());
         String link = record.getOptionsOrDefault(
@@ -764,7 +764,7 @@ public final class Networks implements AutoCloseable {
                         .addAllConfig(configs))
                 .build();
         try {
-            var _ = new LocalNetwork(made).filtered();
+            var _ = new LocalNetwork(made).firewallBridge();
         } catch (IllegalArgumentException e) {
             throw EngineException.invalid(String.valueOf(e.getMessage()));
         }
@@ -772,7 +772,7 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Completes a network whose containers share a link of the host. */
-    private NetworkRecord branched(NetworkRecord.Builder record, NetworkIpam ipam) throws IOException {
+    private NetworkRecord subInterfaceRecord(NetworkRecord.Builder record, NetworkIpam ipam) throws IOException {
         String driver = record.getDriver();
         record.getOptionsMap().forEach((option, value) -> {
             boolean known = switch (option) {
@@ -782,12 +782,12 @@ public final class Networks implements AutoCloseable {
                     yield true;
                 }
                 case LocalNetwork.OPTION_MACVLAN_MODE ->
-                    driver.equals(Branches.MACVLAN)
+                    driver.equals(SubInterfaces.MACVLAN)
                             && (value.isEmpty() || LocalNetwork.MACVLAN_MODES.containsKey(value));
                 case LocalNetwork.OPTION_IPVLAN_MODE ->
-                    driver.equals(Branches.IPVLAN) && LocalNetwork.IPVLAN_MODES.containsKey(value);
+                    driver.equals(SubInterfaces.IPVLAN) && LocalNetwork.IPVLAN_MODES.containsKey(value);
                 case LocalNetwork.OPTION_IPVLAN_FLAG ->
-                    driver.equals(Branches.IPVLAN) && LocalNetwork.IPVLAN_FLAGS.containsKey(value);
+                    driver.equals(SubInterfaces.IPVLAN) && LocalNetwork.IPVLAN_FLAGS.containsKey(value);
                 default -> false;
             };
             if (!known) {
@@ -816,7 +816,7 @@ public final class Networks implements AutoCloseable {
                 throw EngineException.invalid("unsupported network option \"" + option + "\"");
             }
             switch (option) {
-                case LocalNetwork.OPTION_COMMUNICATION, LocalNetwork.OPTION_MASQUERADE, LocalNetwork.OPTION_DEFAULT -> {
+                case LocalNetwork.OPTION_ICC, LocalNetwork.OPTION_MASQUERADE, LocalNetwork.OPTION_DEFAULT -> {
                     if (!value.equals("true") && !value.equals("false")) {
                         throw EngineException.invalid("invalid value \"" + value + "\" for option \"" + option
                                 + "\": expected true or false");
@@ -858,11 +858,11 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Completes the subnets of a new network. */
-    private List<NetworkIpamConfig> ipam(NetworkIpam asked, boolean four, boolean six) throws IOException {
+    private List<NetworkIpamConfig> ipam(NetworkIpam request, boolean four, boolean six) throws IOException {
         List<NetworkIpamConfig> configs = new ArrayList<>();
         boolean hasFour = false;
         boolean hasSix = false;
-        for (NetworkIpamConfig config : asked.getConfigList()) {
+        for (NetworkIpamConfig config : request.getConfigList()) {
             if (config.getSubnet().isEmpty()) {
                 if (!config.getIpRange().isEmpty() || !config.getGateway().isEmpty()) {
                     throw EngineException.invalid("invalid network config: an ip-range or gateway requires a subnet");
@@ -942,14 +942,14 @@ public final class Networks implements AutoCloseable {
                                 + String.join(", ", names) + ")");
             }
             byId.remove(network.id());
-            AtomicFiles.delete(folder.resolve(network.id() + RECORD));
-            if (network.isBranched()) {
-                unmake(network);
+            AtomicFiles.delete(directory.resolve(network.id() + RECORD));
+            if (network.usesSubInterfaces()) {
+                deprovision(network);
             } else if (network.isBridge()) {
-                unmake(network);
+                deprovision(network);
                 applyRules();
             }
-            tell(network, "destroy", Map.of());
+            emitEvent(network, "destroy", Map.of());
         } catch (IOException e) {
             throw EngineException.internal("failed to remove network: " + e.getMessage(), e);
         } finally {
@@ -978,7 +978,7 @@ public final class Networks implements AutoCloseable {
         return removed;
     }
 
-    void tell(LocalNetwork network, String action, Map<String, String> more) {
+    void emitEvent(LocalNetwork network, String action, Map<String, String> more) {
         Map<String, String> attributes = new HashMap<>(more);
         attributes.put("name", network.name());
         attributes.put("type", network.record().getDriver());
@@ -1004,29 +1004,30 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Creates a network's bridge or VLAN parent interface, unless it exists. */
-    void make(LocalNetwork network) throws IOException {
+    void provision(LocalNetwork network) throws IOException {
         lock.lock();
         try {
-            if (network.isBranched()) {
-                bridges.makeVlan(network.parent());
+            if (network.usesSubInterfaces()) {
+                bridges.ensureVlan(network.parent());
                 return;
             }
-            if (network.made()) {
+            if (network.provisioned()) {
                 return;
             }
-            Files.createDirectories(rulesMark.toAbsolutePath().getParent());
-            if (!Files.exists(rulesMark)) {
-                Files.createFile(rulesMark);
+            Files.createDirectories(rulesMarker.toAbsolutePath().getParent());
+            if (!Files.exists(rulesMarker)) {
+                Files.createFile(rulesMarker);
             }
-            bridges.make(
+            bridges.ensure(
                     network.link(),
                     network.bridgeAddresses(),
                     network.mtu(),
                     !network.record().getLinkOfOthers());
-            if (settings.forward() && bridges.forward(network.subnets().stream().anyMatch(each -> !each.isIpv4()))) {
+            if (settings.forward()
+                    && bridges.enableForwarding(network.subnets().stream().anyMatch(each -> !each.isIpv4()))) {
                 LOG.info("network: enabled IP forwarding, which containers need");
             }
-            network.made(true);
+            network.provisioned(true);
             if (network.isDefault()) {
                 applyRules();
             }
@@ -1035,12 +1036,12 @@ public final class Networks implements AutoCloseable {
         }
     }
 
-    private void unmake(LocalNetwork network) throws IOException {
-        network.made(false);
-        if (network.isBranched()) {
+    private void deprovision(LocalNetwork network) throws IOException {
+        network.provisioned(false);
+        if (network.usesSubInterfaces()) {
             boolean shared = byId.values().stream()
                     .anyMatch(each -> each != network
-                            && each.isBranched()
+                            && each.usesSubInterfaces()
                             && each.parent().equals(network.parent()));
             if (!shared) {
                 bridges.deleteVlan(network.parent());
@@ -1052,12 +1053,14 @@ public final class Networks implements AutoCloseable {
 
     private Firewall.Rules rules() {
         List<Firewall.Bridge> filtered = byId.values().stream()
-                .filter(each -> each.isBridge() && each.made())
-                .map(LocalNetwork::filtered)
+                .filter(each -> each.isBridge() && each.provisioned())
+                .map(LocalNetwork::firewallBridge)
                 .sorted(Comparator.comparing(Firewall.Bridge::name))
                 .toList();
         // Tasks of a swarm are at this bridge, those with published ports too.
-        boolean meshed = byName(LocalNetwork.OUTSIDE).filter(LocalNetwork::made).isPresent();
+        boolean meshed = byName(LocalNetwork.GATEWAY_BRIDGE)
+                .filter(LocalNetwork::provisioned)
+                .isPresent();
         return new Firewall.Rules(
                 filtered,
                 published.values().stream().flatMap(List::stream).toList(),
@@ -1065,17 +1068,17 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Publishes a container's ports; an empty list unpublishes them. */
-    void publish(String containerId, List<Firewall.Published> ports) throws IOException {
-        List<Firewall.Published> before =
+    void publish(String containerId, List<Firewall.PortMapping> ports) throws IOException {
+        List<Firewall.PortMapping> before =
                 ports.isEmpty() ? published.remove(containerId) : published.put(containerId, ports);
         if (!ports.equals(before == null ? List.of() : before)) {
             applyRules();
-            UdpFlows.follow(host, before == null ? List.of() : before, ports);
+            UdpFlows.deleteForChangedPorts(host, before == null ? List.of() : before, ports);
         }
     }
 
     private void applyRules() throws IOException {
-        if (byId.values().stream().noneMatch(each -> each.isBridge() && each.made())) {
+        if (byId.values().stream().noneMatch(each -> each.isBridge() && each.provisioned())) {
             clear();
             return;
         }
@@ -1094,19 +1097,19 @@ public final class Networks implements AutoCloseable {
      * @param keptLinks host-side veth interfaces of running containers
      * @param ports published ports of those containers, by container id
      */
-    void recover(Set<String> keptLinks, Map<String, List<Firewall.Published>> ports, Set<String> networksInUse)
+    void recover(Set<String> keptLinks, Map<String, List<Firewall.PortMapping>> ports, Set<String> networksInUse)
             throws IOException {
         lock.lock();
         try {
-            boolean some = Files.exists(rulesMark);
+            boolean some = Files.exists(rulesMarker);
             Set<String> kept = new HashSet<>(keptLinks);
             for (LocalNetwork network : byId.values()) {
-                if (network.isBranched()) {
+                if (network.usesSubInterfaces()) {
                     kept.add(network.parent());
                 }
                 if (network.isBridge() && (!network.isDefault() || networksInUse.contains(network.id()))) {
                     try {
-                        make(network);
+                        provision(network);
                         kept.add(network.link());
                     } catch (IOException e) {
                         LOG.error("network: failed to create network {}: {}", network.name(), e.getMessage());
@@ -1119,7 +1122,7 @@ public final class Networks implements AutoCloseable {
             }
             published.putAll(ports);
             applyRules();
-            if (cluster != null || Files.exists(clusterFolder)) {
+            if (cluster != null || Files.exists(clusterDirectory)) {
                 cluster().deleteOthers();
             }
         } finally {
@@ -1128,8 +1131,8 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Compares bridges and sysctls, and returns the names of all bridges that there should be. */
-    List<String> compareBridges(Differences differences) throws IOException {
-        if (byId.values().stream().anyMatch(LocalNetwork::made)) {
+    List<String> compareBridges(NetworkDiff differences) throws IOException {
+        if (byId.values().stream().anyMatch(LocalNetwork::provisioned)) {
             // Read before the lock is taken, which starting containers need.
             var _ = differences.inventory(host);
         }
@@ -1137,12 +1140,12 @@ public final class Networks implements AutoCloseable {
         try {
             List<String> names = new ArrayList<>();
             boolean six = false;
-            unrecovered.removeIf(each -> each.made() || !byId.containsKey(each.id()));
+            unrecovered.removeIf(each -> each.provisioned() || !byId.containsKey(each.id()));
             for (LocalNetwork network : unrecovered) {
                 retry(differences, network);
             }
             for (LocalNetwork network : byId.values()) {
-                if (network.isBridge() && network.made()) {
+                if (network.isBridge() && network.provisioned()) {
                     names.add(network.link());
                     six |= network.subnets().stream().anyMatch(each -> !each.isIpv4());
                     compareBridge(differences, network);
@@ -1159,22 +1162,22 @@ public final class Networks implements AutoCloseable {
         }
     }
 
-    private void retry(Differences differences, LocalNetwork network) throws IOException {
+    private void retry(NetworkDiff differences, LocalNetwork network) throws IOException {
         String where = "network " + network.name();
         differences.reconcile(
                 "bridge " + network.link() + " of " + where,
                 () -> {
-                    if (!network.made()) {
+                    if (!network.provisioned()) {
                         differences.add(where, "bridge " + network.link() + " was not created", "see the skepd log");
                     }
                 },
                 () -> {
-                    make(network);
+                    provision(network);
                     applyRules();
                 });
     }
 
-    private void compareBridge(Differences differences, LocalNetwork network) throws IOException {
+    private void compareBridge(NetworkDiff differences, LocalNetwork network) throws IOException {
         String where = "network " + network.name();
         List<Subnet> addresses = List.of();
         if (network.record().getLinkOfOthers()) {
@@ -1192,7 +1195,7 @@ public final class Networks implements AutoCloseable {
             if (differences
                     .inventory(host)
                     .link(network.link())
-                    .filter(bridges::made)
+                    .filter(bridges::isOwned)
                     .isEmpty()) {
                 return;
             }
@@ -1203,7 +1206,7 @@ public final class Networks implements AutoCloseable {
     }
 
     /** Reports the differences in the firewall and in the swarm networks. */
-    void compare(FilterComparison comparison, List<GivenAddress> given) throws IOException {
+    void compare(NftablesComparison comparison, List<AllocatedAddress> given) throws IOException {
         firewall.compare(comparison);
         if (!warning().isEmpty()) {
             comparison.differences().add("host firewall", warning(), "change the firewall as described");
@@ -1220,9 +1223,9 @@ public final class Networks implements AutoCloseable {
     }
 
     private void clear() throws IOException {
-        if (Files.exists(rulesMark)) {
+        if (Files.exists(rulesMarker)) {
             firewall.remove();
-            Files.delete(rulesMark);
+            Files.delete(rulesMarker);
         }
     }
 
@@ -1241,8 +1244,8 @@ public final class Networks implements AutoCloseable {
                 return;
             }
             for (LocalNetwork network : byId.values()) {
-                if (network.made()) {
-                    unmake(network);
+                if (network.provisioned()) {
+                    deprovision(network);
                 }
             }
             clear();
@@ -1255,7 +1258,7 @@ public final class Networks implements AutoCloseable {
         return id.substring(0, Math.min(SHORT_ID, id.length()));
     }
 
-    static List<String> words(String line) {
+    static List<String> splitWords(String line) {
         return Arrays.stream(line.strip().split("\\s+", -1))
                 .filter(each -> !each.isEmpty())
                 .toList();

@@ -30,7 +30,7 @@ final class RelayedPorts implements Closeable {
     private static final InetAddress ANY_IPV6 = Subnet.address("::");
 
     private final Map<String, PortRelay> relays = new HashMap<>();
-    private final List<PortReservations.Held> own = new ArrayList<>();
+    private final List<PortReservations.Reservation> own = new ArrayList<>();
 
     /**
      * Points all relays at the container's current address.
@@ -38,11 +38,11 @@ final class RelayedPorts implements Closeable {
      * @param held the container's port reservations; the relays take ownership of the IPv6 sockets
      * @param through the container's gateway endpoint
      */
-    void follow(
+    void update(
             NetworkNamespace host,
             PortReservations ports,
             Sandbox sandbox,
-            List<PortReservations.Held> held,
+            List<PortReservations.Reservation> held,
             SandboxEndpoint through) {
         String four = through.getSettings().getIpAddress();
         String target = four.isEmpty() ? through.getSettings().getGlobalIpv6Address() : four;
@@ -57,7 +57,7 @@ final class RelayedPorts implements Closeable {
             String key = port.getProtocol() + from;
             PortRelay there = relays.get(key);
             if (there != null) {
-                there.leadTo(to);
+                there.setTarget(to);
                 continue;
             }
             try {
@@ -68,15 +68,15 @@ final class RelayedPorts implements Closeable {
         }
     }
 
-    private PortReservations.Held socket(
-            PortReservations ports, String protocol, InetSocketAddress address, List<PortReservations.Held> held)
+    private PortReservations.Reservation socket(
+            PortReservations ports, String protocol, InetSocketAddress address, List<PortReservations.Reservation> held)
             throws IOException {
-        for (PortReservations.Held each : held) {
+        for (PortReservations.Reservation each : held) {
             if (each.protocol().equals(protocol) && each.address().equals(address)) {
                 return each;
             }
         }
-        PortReservations.Held made = ports.hold(
+        PortReservations.Reservation made = ports.reserve(
                         protocol, List.of(address.getAddress()), address.getPort(), address.getPort())
                 .getFirst();
         own.add(made);
@@ -89,7 +89,7 @@ final class RelayedPorts implements Closeable {
             relay.close();
         }
         relays.clear();
-        for (PortReservations.Held each : own) {
+        for (PortReservations.Reservation each : own) {
             each.close();
         }
         own.clear();

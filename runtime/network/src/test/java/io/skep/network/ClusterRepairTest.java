@@ -10,10 +10,10 @@ import io.skep.engine.record.ContainerRecord;
 import io.skep.gossip.Gossip;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.overlay.Announcement;
 import io.skep.network.overlay.ClusterNetworks;
-import io.skep.network.overlay.ClusterPlace;
-import io.skep.network.overlay.Endpoint;
+import io.skep.network.overlay.EndpointAnnouncement;
+import io.skep.network.overlay.NodeNetworkConfig;
+import io.skep.network.overlay.OverlayEndpoint;
 import io.skep.network.overlay.OverlayNetwork;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -61,7 +61,7 @@ final class ClusterRepairTest {
             this.number = number;
             this.host = host;
             Path run = directory.resolve("run" + number);
-            NetworkSettings usual = NetworkSettings.USUAL;
+            NetworkSettings usual = NetworkSettings.DEFAULT;
             networks = new Networks(run.resolve("networks"), run, host, usual, InstantSource.system(), _ -> {});
             networking = new LocalNetworking(
                     networks, run.resolve("netns"), new NetworkFiles(this, usual), ForkJoinPool.commonPool());
@@ -71,15 +71,15 @@ final class ClusterRepairTest {
             place("192.0.2." + number);
             Subnet address = Subnet.parse("10.0.1.1" + number + "/24");
             String name = "c" + number;
-            String hardware = ClusterNetworks.hardware(address.address());
+            String hardware = ClusterNetworks.macAddress(address.address());
             networks.cluster()
-                    .join(WEB, new Endpoint(name, name, "veth", "eth0", hardware, List.of(address)), container);
-            networks.cluster().announce(WEB.id(), name, Announcement.ofContainer(name, Set.of()));
+                    .join(WEB, new OverlayEndpoint(name, name, "veth", "eth0", hardware, List.of(address)), container);
+            networks.cluster().announce(WEB.id(), name, EndpointAnnouncement.ofContainer(name, Set.of()));
         }
 
         void place(String address) throws IOException {
             InetAddress at = Subnet.address(address);
-            ClusterPlace place = new ClusterPlace(
+            NodeNetworkConfig place = new NodeNetworkConfig(
                     "node" + number,
                     Subnet.address("0.0.0.0"),
                     at,
@@ -88,18 +88,18 @@ final class ClusterRepairTest {
                     KEYS,
                     List.of(),
                     number == 1 ? List.of() : List.of(Subnet.address("192.0.2.1")),
-                    networks.outsideLink(),
+                    networks.gatewayBridgeLink(),
                     INGRESS,
                     Subnet.parse("10.0.0.1" + number + "/24"));
             // The sockets and the thread of gossip belong to the namespace of the caller.
             host.run(() -> {
-                networks.cluster().place(place);
+                networks.cluster().configure(place);
                 return true;
             });
         }
 
         @Override
-        public Path of(String id) {
+        public Path directory(String id) {
             return directory;
         }
 
@@ -144,14 +144,16 @@ final class ClusterRepairTest {
     void aNodeMovesToANewAddressWhileItsContainersRun() throws Exception {
         // Other nodes must prefer the new entries although the old ones have a later time.
         for (int i = 0; i < 20; i++) {
-            other.networks.cluster().announce(WEB.id(), "c2", Announcement.ofContainer("c2", Set.of("old" + i)));
+            other.networks
+                    .cluster()
+                    .announce(WEB.id(), "c2", EndpointAnnouncement.ofContainer("c2", Set.of("old" + i)));
         }
         await(
                 "the last name is known",
                 () -> !one.networks.cluster().addresses(WEB.id(), "old19").isEmpty());
         sh(other.host, "ip address delete 192.0.2.2/24 dev u0; ip address add 192.0.2.22/24 dev u0");
         other.place("192.0.2.22");
-        other.networks.cluster().announce(WEB.id(), "c2", Announcement.ofContainer("c2", Set.of("moved")));
+        other.networks.cluster().announce(WEB.id(), "c2", EndpointAnnouncement.ofContainer("c2", Set.of("moved")));
 
         await("the containers reach each other", () -> pings(one.container, "10.0.1.12"));
         await(

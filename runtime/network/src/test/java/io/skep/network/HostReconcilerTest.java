@@ -12,10 +12,10 @@ import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.PortBinding;
 import io.skep.engine.record.PortBindings;
-import io.skep.network.kernel.Differences;
+import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetlinkMonitor;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Programs;
 import io.skep.network.kernel.Subnet;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -55,7 +55,7 @@ final class HostReconcilerTest implements ContainerRecords {
     private LocalNetworking networking;
 
     @Override
-    public Path of(String id) {
+    public Path directory(String id) {
         return directory;
     }
 
@@ -89,7 +89,7 @@ final class HostReconcilerTest implements ContainerRecords {
     }
 
     private void openEngine() throws IOException {
-        NetworkSettings usual = NetworkSettings.USUAL;
+        NetworkSettings usual = NetworkSettings.DEFAULT;
         Path run = directory.resolve("run");
         networks = new Networks(
                 directory.resolve("networks"), run, host, usual, InstantSource.system(), _ -> {}, conditions);
@@ -98,7 +98,7 @@ final class HostReconcilerTest implements ContainerRecords {
 
     /** Replaces the engine, which has had no reconciler so far, with one that has. */
     private void restartWithReconciler() throws IOException {
-        networking.letGo();
+        networking.closeSockets();
         openEngine();
         networking.reconcileHost();
         networking.recover(Set.of(web.getId()));
@@ -178,7 +178,7 @@ final class HostReconcilerTest implements ContainerRecords {
     }
 
     @Test
-    void containersPassAReloadedFirewallAndTheStateOfOthersStays() throws Exception {
+    void firewallReloadKeepsContainerTrafficAndForeignRules() throws Exception {
         restartWithReconciler();
         sh(host, "ip address add 198.51.100.1/24 dev shop0; ip link add theirs type bridge");
         sh(container, "ip route delete default; ip route add default dev eth0 via 172.25.0.1 metric 7");
@@ -212,7 +212,7 @@ final class HostReconcilerTest implements ContainerRecords {
     }
 
     @Test
-    void startingAndStoppingContainersIsNotTakenForDamage() throws Exception {
+    void containerChurnTriggersNoRepair() throws Exception {
         CompletableFuture<Void> churn = CompletableFuture.runAsync(
                 () -> {
                     for (int i = 1; i <= 10; i++) {
@@ -222,7 +222,7 @@ final class HostReconcilerTest implements ContainerRecords {
                     }
                 },
                 executor);
-        List<Differences.Repair> repairs = new ArrayList<>();
+        List<NetworkDiff.Repair> repairs = new ArrayList<>();
         for (int pass = 0; !churn.isDone(); pass++) {
             repairs.addAll(networking.reconcileOnce(pass % 20 == 0, _ -> true).repairs());
         }
@@ -235,7 +235,7 @@ final class HostReconcilerTest implements ContainerRecords {
         AtomicInteger reports = new AtomicInteger();
         Semaphore links = new Semaphore(0);
         try (NetlinkMonitor _ = NetlinkMonitor.ofHost(host, links::release, reports::incrementAndGet)) {
-            var _ = Programs.run(host, "table ip own", "nft", "-f", "-");
+            var _ = NamespaceCommands.run(host, "table ip own", "nft", "-f", "-");
             // Its notification is read after those that were waiting before.
             sh(host, "ip rule add priority 7 lookup 7");
             links.acquire();

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
+import io.skep.network.dns.DnsClient;
+import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.names.DnsClient;
-import io.skep.network.names.DnsServer;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -32,7 +32,7 @@ final class HostResolverTest {
     private NetworkFiles files() {
         ContainerRecords none = new ContainerRecords() {
             @Override
-            public Path of(String id) {
+            public Path directory(String id) {
                 return folder.resolve(id);
             }
 
@@ -42,10 +42,12 @@ final class HostResolverTest {
             }
         };
         return new NetworkFiles(
-                none, NetworkSettings.USUAL, new HostResolver(folder.resolve("resolv.conf"), folder.resolve("uplink")));
+                none,
+                NetworkSettings.DEFAULT,
+                new HostResolver(folder.resolve("resolv.conf"), folder.resolve("uplink")));
     }
 
-    private static final class NoNames implements DnsServer.Names {
+    private static final class NoNames implements EmbeddedDnsServer.Resolver {
         @Override
         public Optional<List<InetAddress>> addresses(String name) {
             return Optional.empty();
@@ -90,7 +92,7 @@ final class HostResolverTest {
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
                 DatagramSocket _ = server(host, stub);
                 DatagramSocket _ = server(host, other);
-                DnsServer _ = new DnsServer(
+                EmbeddedDnsServer _ = new EmbeddedDnsServer(
                         container, new NoNames(), files().upstreams(List.of(), container, host), false, executor);
                 DnsClient client = new DnsClient(container)) {
             // Before DHCP there is no file.

@@ -2,8 +2,8 @@ package io.skep.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ public record TestHosts(Path directory, NetworkNamespace one, NetworkNamespace o
 
     /** Runs a script that must succeed, and returns its output. */
     public static String sh(NetworkNamespace namespace, String script) throws IOException {
-        return Programs.run(namespace, "", "sh", "-ec", script);
+        return NamespaceCommands.run(namespace, "", "sh", "-ec", script);
     }
 
     public static boolean pings(NetworkNamespace from, String address) throws IOException {
@@ -47,7 +47,7 @@ public record TestHosts(Path directory, NetworkNamespace one, NetworkNamespace o
     @Override
     public void close() throws IOException {
         try (var files = Files.walk(directory)) {
-            for (Path file : files.filter(NetworkNamespace::isAt).toList()) {
+            for (Path file : files.filter(NetworkNamespace::existsAt).toList()) {
                 NetworkNamespace.delete(file);
             }
         }

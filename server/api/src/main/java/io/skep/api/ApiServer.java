@@ -33,6 +33,19 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.skep.api.auth.AuditLog;
+import io.skep.api.auth.RequestAuthenticator;
+import io.skep.api.backend.EngineInfo;
+import io.skep.api.backend.EngineProvider;
+import io.skep.api.backend.HostPlatform;
+import io.skep.api.backend.RemoteRegistry;
+import io.skep.api.backend.SwarmNode;
+import io.skep.api.distribution.RegistryListener;
+import io.skep.api.http.ApiVersion;
+import io.skep.api.registry.RegistryPeers;
+import io.skep.api.registry.RegistryReplicator;
+import io.skep.api.registry.RegistryTable;
+import io.skep.api.system.EventBuffer;
 import io.skep.engine.Engine;
 import io.skep.manager.ClusterAccess;
 import io.skep.wire.Registry;
@@ -74,7 +87,7 @@ public final class ApiServer implements AutoCloseable {
     private static final int HEAD_BYTES_MAX = 1 << 18;
     private static final Duration FOLLOW_INTERVAL = Duration.ofSeconds(1);
 
-    private final Admission admission;
+    private final RequestAuthenticator authenticator;
     private final Map<String, String> commonHeaders;
     private final EventBuffer events = new EventBuffer();
     private final SwarmNode node;
@@ -83,8 +96,8 @@ public final class ApiServer implements AutoCloseable {
     private AutoCloseable watch = () -> {};
 
     private final ScopedSockets scoped;
-    private final RegistryPort registryPort = new RegistryPort(this::listenForRegistry);
-    private final RegistryKeeper registryKeeper;
+    private final RegistryListener registryListener = new RegistryListener(this::listenForRegistry);
+    private final RegistryReplicator registryReplicator;
 
     private final boolean epoll = Epoll.isAvailable();
     private final EventLoopGroup group;
@@ -107,26 +120,26 @@ public final class ApiServer implements AutoCloseable {
      *
      * @param auditCopy gets each line of it
      */
-    public ApiServer(EngineInfo engine, SwarmNode node, @Nullable Engine containers, AuditLog.Copy auditCopy) {
+    public ApiServer(EngineInfo engine, SwarmNode node, @Nullable Engine containers, AuditLog.Forwarder auditCopy) {
         this.node = node;
         this.engineEvents = containers == null ? () -> {} : containers.events().listen(events::add);
         this.scoped = new ScopedSockets(engine.dataRoot().resolve("sockets"), this::listenFor);
-        this.admission = new Admission(
+        this.authenticator = new RequestAuthenticator(
                 node,
                 new AuditLog(engine.auditFile(), auditCopy),
                 Routes.of(engine, node, events, containers),
                 Routes.registry(node, containers),
                 caller -> Routes.of(engine, node, events, containers, caller));
-        this.registryKeeper = new RegistryKeeper(new EngineGate(containers), new RegistryPeers(node));
+        this.registryReplicator = new RegistryReplicator(new EngineProvider(containers), new RegistryPeers(node));
         this.commonHeaders = Map.of(
                 "Api-Version",
                 ApiVersion.NEWEST.toString(),
                 "Docker-Experimental",
                 "false",
                 "Ostype",
-                Host.osType(),
+                HostPlatform.osType(),
                 "Server",
-                "Docker/" + engine.version() + " (" + Host.osType() + ")");
+                "Docker/" + engine.version() + " (" + HostPlatform.osType() + ")");
         IoHandlerFactory transport = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         this.group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("api-io", true), transport);
         var _ = group.scheduleWithFixedDelay(this::followCluster, 0, FOLLOW_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -136,7 +149,7 @@ public final class ApiServer implements AutoCloseable {
      * Begins to load what moves the bytes, beside the caller: a server that is made a little later finds it there. It
      * is a large part of a start.
      */
-    public static void prepare() {
+    public static void preloadTransport() {
         Thread.ofPlatform().daemon().name("api-prepare").start(Epoll::isAvailable);
     }
 
@@ -168,11 +181,11 @@ public final class ApiServer implements AutoCloseable {
         try {
             ClusterAccess cluster = node.cluster();
             events.follow(cluster);
-            followAccess(cluster);
-            applyAccess();
-            scoped.follow(node.access());
-            registryPort.follow(registry(cluster));
-            registryKeeper.follow(cluster);
+            watchAccessRules(cluster);
+            closeStaleConnections();
+            scoped.reconcile(node.access());
+            registryListener.reconcile(registry(cluster));
+            registryReplicator.reconcile(cluster);
         } catch (RuntimeException e) {
             LOG.warn("api: failed to sync with the cluster state, retrying", e);
         }
@@ -180,14 +193,14 @@ public final class ApiServer implements AutoCloseable {
 
     private Registry registry(@Nullable ClusterAccess cluster) {
         if (cluster != null) {
-            return RegistryTable.settings(cluster.local());
+            return RegistryTable.settings(cluster.localState());
         }
         RemoteRegistry remote = node.remoteRegistry();
         return remote == null ? Registry.getDefaultInstance() : remote.settings();
     }
 
     /** Managers apply rule changes to open connections immediately; other nodes poll every second. */
-    private void followAccess(@Nullable ClusterAccess cluster) {
+    private void watchAccessRules(@Nullable ClusterAccess cluster) {
         if (Objects.equals(watched, cluster)) {
             return;
         }
@@ -203,14 +216,14 @@ public final class ApiServer implements AutoCloseable {
                     if (commit.reset()
                             || !Objects.equals(
                                     commit.before().cluster(), commit.after().cluster())) {
-                        group.execute(this::applyAccess);
+                        group.execute(this::closeStaleConnections);
                     }
                 });
     }
 
     /** Also runs when the rules look unchanged: they may have been changed and restored since the last run. */
-    private void applyAccess() {
-        connections.forEach(admission::closeIfPermissionsChanged);
+    private void closeStaleConnections() {
+        connections.forEach(authenticator::closeIfPermissionsChanged);
     }
 
     private Channel listenFor(ListenAddress.Scoped address) throws IOException {
@@ -222,7 +235,7 @@ public final class ApiServer implements AutoCloseable {
     private Channel listenForRegistry(int port) throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
         Channel channel = started(
-                bootstrap(tcpFactory(), null, Admission::markRegistry)
+                bootstrap(tcpFactory(), null, RequestAuthenticator::markRegistry)
                         .option(ChannelOption.SO_REUSEADDR, true)
                         .bind(address),
                 "tcp://localhost:" + port);
@@ -250,14 +263,15 @@ public final class ApiServer implements AutoCloseable {
         Files.createDirectories(own);
         Files.setPosixFilePermissions(all, PosixFilePermissions.fromString("rwx------"));
         Files.setPosixFilePermissions(own, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Channel channel = bind(address.path(), accepted -> Admission.mark(accepted, address.subject()));
+        Channel channel =
+                bind(address.path(), accepted -> RequestAuthenticator.markScoped(accepted, address.subject()));
         Files.setPosixFilePermissions(address.path(), PosixFilePermissions.fromString("rw-rw-rw-"));
         return channel;
     }
 
     private Channel listenUnix(ListenAddress.Unix unix) throws IOException {
         Path path = unix.path();
-        Channel channel = bind(path, Admission::markLocal);
+        Channel channel = bind(path, RequestAuthenticator::markLocal);
         try {
             PosixFileAttributeView view = Files.getFileAttributeView(path, PosixFileAttributeView.class);
             if (view != null) {
@@ -310,12 +324,12 @@ public final class ApiServer implements AutoCloseable {
             throw new IOException(name + ": socket activation requires epoll, which is unavailable: "
                     + Epoll.unavailabilityCause().getMessage());
         }
-        boolean unix = Host.isUnixSocket(descriptor.fd());
+        boolean unix = HostPlatform.isUnixSocket(descriptor.fd());
         ChannelFactory<ServerChannel> factory = unix
                 ? () -> new EpollServerDomainSocketChannel(descriptor.fd(), true)
                 : () -> new EpollServerSocketChannel(descriptor.fd());
         return started(
-                bootstrap(factory, unix ? null : descriptor.tls(), unix ? Admission::markLocal : _ -> {})
+                bootstrap(factory, unix ? null : descriptor.tls(), unix ? RequestAuthenticator::markLocal : _ -> {})
                         .register(),
                 name);
     }
@@ -340,7 +354,7 @@ public final class ApiServer implements AutoCloseable {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) throws IOException {
-                        EpollRegistration.keep(channel);
+                        EpollRegistration.keepRegistered(channel);
                         mark.accept(channel);
                         accept(channel, tls);
                     }
@@ -370,7 +384,7 @@ public final class ApiServer implements AutoCloseable {
                 return;
             }
             channel.pipeline()
-                    .addLast(new PlainTextGuard())
+                    .addLast(new PlainTextDetector())
                     .addLast(context.newHandler(channel.alloc()))
                     .addLast(new HandshakeLog());
         }
@@ -381,15 +395,15 @@ public final class ApiServer implements AutoCloseable {
                 .addLast(new HttpServerCodec(new HttpDecoderConfig()
                         .setMaxInitialLineLength(HEAD_BYTES_MAX)
                         .setMaxHeaderSize(HEAD_BYTES_MAX)))
-                .addLast(new HttpConnection(admission, commonHeaders));
+                .addLast(new HttpConnection(authenticator, commonHeaders));
     }
 
     /**
      * Stops: listeners close at once, streams end, running requests get time to finish.
      *
-     * @param patience how long requests may go on
+     * @param gracePeriod how long requests may go on
      */
-    public void close(Duration patience) {
+    public void close(Duration gracePeriod) {
         listeners.close().awaitUninterruptibly();
         for (Channel channel : connections) {
             HttpConnection connection = channel.pipeline().get(HttpConnection.class);
@@ -399,11 +413,11 @@ public final class ApiServer implements AutoCloseable {
                 connection.stop(channel);
             }
         }
-        if (!connections.newCloseFuture().awaitUninterruptibly(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+        if (!connections.newCloseFuture().awaitUninterruptibly(gracePeriod.toMillis(), TimeUnit.MILLISECONDS)) {
             LOG.warn(
                     "api: closing {} connections whose requests did not finish within {} s",
                     connections.size(),
-                    patience.toSeconds());
+                    gracePeriod.toSeconds());
             connections.close().awaitUninterruptibly();
         }
         try {
@@ -411,7 +425,7 @@ public final class ApiServer implements AutoCloseable {
         } catch (Exception e) {
             LOG.warn("api: failed to unsubscribe from engine events", e);
         }
-        followAccess(null);
+        watchAccessRules(null);
         events.close();
         group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     }
@@ -423,7 +437,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /** Returns an HTTP error to a client that sends plain HTTP to the TLS port. */
-    private static final class PlainTextGuard extends ChannelInboundHandlerAdapter {
+    private static final class PlainTextDetector extends ChannelInboundHandlerAdapter {
         private static final int TLS_HANDSHAKE = 22;
 
         @Override

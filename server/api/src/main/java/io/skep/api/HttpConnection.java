@@ -32,6 +32,10 @@ import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
+import io.skep.api.auth.RequestAuthenticator;
+import io.skep.api.http.Reply;
+import io.skep.api.http.ResponseStream;
+import io.skep.api.http.Router;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -55,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * {@link #DISCARDED_BYTES_MAX}, so that the client can receive the error. A request must be complete within
  * {@link #REQUEST_TIME_MAX} of its headers, and an idle connection is closed after {@link #IDLE_TIME_MAX}.
  *
- * <p>Streaming endpoints read their body from a {@link BodyInput}, without a size or time limit.
+ * <p>Streaming endpoints read their body from a {@link RequestBodyInput}, without a size or time limit.
  *
  * <p>A client that half-closes the connection still receives its response, but a streamed response ends, because that
  * is how most clients disconnect. A hijacked stream continues until its other direction ends.
@@ -72,7 +76,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private static final String CLIENT_GONE = "client disconnected before the request was complete";
     private static final DateTimeFormatter DATE = DateTimeFormatter.RFC_1123_DATE_TIME;
 
-    private final Admission admission;
+    private final RequestAuthenticator authenticator;
     private final Map<String, String> commonHeaders;
     private final Deque<HttpObject> waiting = new ArrayDeque<>();
     private @Nullable HttpRequest head;
@@ -87,19 +91,19 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private @Nullable Future<?> timer;
     private @Nullable Stream stream;
-    private @Nullable Duplex duplex;
+    private @Nullable HijackedConnection duplex;
 
     /** The body of the request that runs, while it comes. */
-    private @Nullable BodyInput incoming;
+    private @Nullable RequestBodyInput incoming;
 
-    HttpConnection(Admission admission, Map<String, String> commonHeaders) {
-        this.admission = admission;
+    HttpConnection(RequestAuthenticator admission, Map<String, String> commonHeaders) {
+        this.authenticator = admission;
         this.commonHeaders = commonHeaders;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        limitTime(context, IDLE_TIME_MAX);
+        startTimer(context, IDLE_TIME_MAX);
     }
 
     @Override
@@ -132,10 +136,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             }
             return;
         }
-        take(context, part);
+        process(context, part);
     }
 
-    private void receive(BodyInput input, HttpContent content) {
+    private void receive(RequestBodyInput input, HttpContent content) {
         try {
             if (content.decoderResult().isFailure()) {
                 input.fail("malformed HTTP request: "
@@ -151,17 +155,17 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void take(ChannelHandlerContext context, HttpObject part) {
+    private void process(ChannelHandlerContext context, HttpObject part) {
         try {
             if (part.decoderResult().isFailure()) {
-                refuse(context, part.decoderResult().cause());
+                rejectMalformed(context, part.decoderResult().cause());
                 return;
             }
             if (part instanceof HttpRequest request) {
                 begin(context, request);
             }
             if (part instanceof HttpContent content && head != null) {
-                keep(context, content.content());
+                buffer(context, content.content());
             }
             if (part instanceof LastHttpContent && head != null) {
                 run(context, head);
@@ -171,16 +175,16 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private Router.Input inputOf(HttpRequest request) {
-        return admission.input(request.method().name(), request.uri());
+    private Router.InputMode inputOf(HttpRequest request) {
+        return authenticator.inputMode(request.method().name(), request.uri());
     }
 
     private void begin(ChannelHandlerContext context, HttpRequest request) {
         head = request;
         body = ByteString.newOutput();
         discarded = 0;
-        limitTime(context, REQUEST_TIME_MAX);
-        boolean streamed = inputOf(request) == Router.Input.STREAMED;
+        startTimer(context, REQUEST_TIME_MAX);
+        boolean streamed = inputOf(request) == Router.InputMode.STREAMED;
         if (HttpUtil.is100ContinueExpected(request)) {
             if (!streamed && HttpUtil.getContentLength(request, 0L) > BODY_BYTES_MAX) {
                 close(context, tooLarge());
@@ -200,20 +204,20 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         busy = true;
         stopTimer();
         boolean keepAlive = HttpUtil.isKeepAlive(request) && !stopping;
-        BodyInput input = new BodyInput(context.channel());
+        RequestBodyInput input = new RequestBodyInput(context.channel());
         incoming = input;
         if (inputEnded) {
             input.fail(CLIENT_GONE);
         }
         onThread("api-request", context, request, () -> {
-            Reply reply = admission.answer(
+            Reply reply = authenticator.handle(
                     context.channel(), request.method().name(), request.uri(), request.headers(), input);
             LOG.debug("{} {} {}", request.method(), request.uri(), reply.status());
             if (reply instanceof Reply.Streamed streamed) {
                 stream(context, request, streamed, keepAlive, input);
             } else {
                 boolean drained = input.drain(DISCARDED_BYTES_MAX);
-                send(context.channel(), request, (Reply.Whole) reply, keepAlive && drained);
+                send(context.channel(), request, (Reply.Buffered) reply, keepAlive && drained);
             }
         });
     }
@@ -230,7 +234,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         });
     }
 
-    private void keep(ChannelHandlerContext context, ByteBuf content) {
+    private void buffer(ChannelHandlerContext context, ByteBuf content) {
         int length = content.readableBytes();
         if (discarded > 0 || body.size() + length > BODY_BYTES_MAX) {
             discarded += length;
@@ -254,20 +258,20 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         ByteString received = body.toByteString();
         body = ByteString.newOutput();
         boolean tooLarge = discarded > 0;
-        if (!tooLarge && inputOf(request) == Router.Input.CONNECTION) {
-            takeOver(context, request, received);
+        if (!tooLarge && inputOf(request) == Router.InputMode.CONNECTION) {
+            hijack(context, request, received);
             return;
         }
         onThread("api-request", context, request, () -> {
             Reply reply = tooLarge
                     ? tooLarge()
-                    : admission.answer(
+                    : authenticator.handle(
                             context.channel(), request.method().name(), request.uri(), request.headers(), received);
             LOG.debug("{} {} {}", request.method(), request.uri(), reply.status());
             switch (reply) {
-                case Reply.Whole whole -> send(context.channel(), request, whole, keepAlive);
+                case Reply.Buffered whole -> send(context.channel(), request, whole, keepAlive);
                 case Reply.Streamed streamed -> stream(context, request, streamed, keepAlive, null);
-                case Reply.Duplex _ -> throw new IllegalStateException("route does not support connection hijacking");
+                case Reply.Hijacked _ -> throw new IllegalStateException("route does not support connection hijacking");
             }
         });
     }
@@ -276,9 +280,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      * Takes HTTP out of the connection at once, before another byte is decoded: what follows the request may be input
      * already. An answer that is no stream is written by hand and is the last one.
      */
-    private void takeOver(ChannelHandlerContext context, HttpRequest request, ByteString received) {
+    private void hijack(ChannelHandlerContext context, HttpRequest request, ByteString received) {
         Channel channel = context.channel();
-        Duplex taken = new Duplex(channel, request.headers(), commonHeaders);
+        HijackedConnection taken = new HijackedConnection(channel, request.headers(), commonHeaders);
         duplex = taken;
         context.pipeline().remove(HttpServerCodec.class);
         if (inputEnded) {
@@ -286,8 +290,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         onThread("api-stream", context, request, () -> {
             String method = request.method().name();
-            Reply reply = admission.answer(channel, method, request.uri(), request.headers(), received);
-            if (reply instanceof Reply.Duplex(Reply.DuplexBody serving)) {
+            Reply reply = authenticator.handle(channel, method, request.uri(), request.headers(), received);
+            if (reply instanceof Reply.Hijacked(Reply.HijackHandler serving)) {
                 try {
                     serving.serve(taken);
                 } catch (Throwable e) {
@@ -296,17 +300,17 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                     } else if (taken.hasBegun()) {
                         LOG.debug("api: {} {} ended: {}", method, request.uri(), e.toString());
                     } else {
-                        reply = admission.failure(method, request.uri(), e);
+                        reply = authenticator.errorReply(method, request.uri(), e);
                     }
                 }
             }
             LOG.debug("{} {} {}", method, request.uri(), reply.status());
-            ByteBuf last = reply instanceof Reply.Whole whole ? plain(whole) : Unpooled.EMPTY_BUFFER;
+            ByteBuf last = reply instanceof Reply.Buffered whole ? plain(whole) : Unpooled.EMPTY_BUFFER;
             channel.writeAndFlush(last).addListener(ChannelFutureListener.CLOSE);
         });
     }
 
-    private ByteBuf plain(Reply.Whole reply) {
+    private ByteBuf plain(Reply.Buffered reply) {
         StringBuilder text = new StringBuilder("HTTP/1.1 ")
                 .append(HttpResponseStatus.valueOf(reply.status()))
                 .append("\r\n");
@@ -321,11 +325,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 Unpooled.wrappedBuffer(reply.body().asReadOnlyByteBuffer()));
     }
 
-    private static Reply.Whole tooLarge() {
-        return (Reply.Whole) Reply.error(413, "request body is larger than the limit of " + BODY_BYTES_MAX + " bytes");
+    private static Reply.Buffered tooLarge() {
+        return (Reply.Buffered)
+                Reply.error(413, "request body is larger than the limit of " + BODY_BYTES_MAX + " bytes");
     }
 
-    private void send(Channel channel, HttpRequest request, Reply.Whole reply, boolean keepAlive) {
+    private void send(Channel channel, HttpRequest request, Reply.Buffered reply, boolean keepAlive) {
         FullHttpResponse response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
                 HttpResponseStatus.valueOf(reply.status()),
@@ -360,7 +365,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             HttpRequest request,
             Reply.Streamed reply,
             boolean keepAlive,
-            @Nullable BodyInput input) {
+            @Nullable RequestBodyInput input) {
         Channel channel = context.channel();
         boolean chunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
         DefaultHttpResponse response =
@@ -420,9 +425,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         busy = false;
         ChannelHandlerContext context = channel.pipeline().context(this);
-        limitTime(context, IDLE_TIME_MAX);
+        startTimer(context, IDLE_TIME_MAX);
         while (!busy && !waiting.isEmpty()) {
-            take(context, waiting.remove());
+            process(context, waiting.remove());
         }
         while (incoming != null && waiting.peek() instanceof HttpContent content) {
             waiting.remove();
@@ -433,17 +438,17 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void refuse(ChannelHandlerContext context, Throwable cause) {
+    private void rejectMalformed(ChannelHandlerContext context, Throwable cause) {
         int status = switch (cause) {
             case TooLongHttpLineException line -> 414;
             case TooLongHttpHeaderException header -> 431;
             default -> 400;
         };
-        close(context, (Reply.Whole) Reply.error(status, "malformed HTTP request: " + cause.getMessage()));
+        close(context, (Reply.Buffered) Reply.error(status, "malformed HTTP request: " + cause.getMessage()));
     }
 
     /** Answers out of turn and closes. */
-    private void close(ChannelHandlerContext context, Reply.Whole reply) {
+    private void close(ChannelHandlerContext context, Reply.Buffered reply) {
         head = null;
         busy = true;
         stopTimer();
@@ -467,18 +472,18 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         lingering = true;
-        limitTime(context, LINGER_TIME_MAX);
+        startTimer(context, LINGER_TIME_MAX);
         var _ = channel.shutdownOutput();
         channel.config().setAutoRead(true);
     }
 
-    private void limitTime(ChannelHandlerContext context, Duration limit) {
+    private void startTimer(ChannelHandlerContext context, Duration limit) {
         stopTimer();
         timer = context.executor()
                 .schedule(
                         () -> {
                             if (head != null) {
-                                close(context, (Reply.Whole) Reply.error(
+                                close(context, (Reply.Buffered) Reply.error(
                                         408, "request was not received completely within " + limit.toSeconds() + " s"));
                             } else {
                                 var _ = context.close();
@@ -559,10 +564,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     /** The body of a streamed response. Thread-safe. */
     private static final class Stream implements ResponseStream {
-        private final Outgoing outgoing;
+        private final ResponseWriter outgoing;
 
         Stream(Channel channel) {
-            outgoing = new Outgoing(channel);
+            outgoing = new ResponseWriter(channel);
         }
 
         @Override

@@ -1,7 +1,49 @@
 package io.skep.api;
 
-import io.skep.control.access.Rights;
-import io.skep.control.access.Sight;
+import io.skep.api.auth.AccessEndpoints;
+import io.skep.api.auth.AuditLog;
+import io.skep.api.auth.AuthorizationFilter;
+import io.skep.api.auth.AuthorizedNode;
+import io.skep.api.auth.EventVisibility;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.EngineInfo;
+import io.skep.api.backend.EngineProvider;
+import io.skep.api.backend.RemoteRegistry;
+import io.skep.api.backend.SwarmNode;
+import io.skep.api.distribution.RegistryAdminEndpoints;
+import io.skep.api.distribution.RegistryEndpoints;
+import io.skep.api.distribution.RegistryProxy;
+import io.skep.api.engine.BuildEndpoints;
+import io.skep.api.engine.ContainerEndpoints;
+import io.skep.api.engine.ContainerFileEndpoints;
+import io.skep.api.engine.ExecEndpoints;
+import io.skep.api.engine.ImageEndpoints;
+import io.skep.api.engine.StatsEndpoints;
+import io.skep.api.engine.VolumeEndpoints;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.api.registry.RegistryPeers;
+import io.skep.api.registry.RegistryPermissions;
+import io.skep.api.registry.RegistryTable;
+import io.skep.api.remote.ClusterBuildNodes;
+import io.skep.api.remote.RemoteContainers;
+import io.skep.api.remote.SwarmContainerList;
+import io.skep.api.swarm.NetworkEndpoints;
+import io.skep.api.swarm.NodeEndpoints;
+import io.skep.api.swarm.SecretEndpoints;
+import io.skep.api.swarm.ServiceEndpoints;
+import io.skep.api.swarm.ServiceLogEndpoints;
+import io.skep.api.swarm.SwarmEndpoints;
+import io.skep.api.swarm.TaskEndpoints;
+import io.skep.api.system.ConditionEndpoints;
+import io.skep.api.system.EventBuffer;
+import io.skep.api.system.EventEndpoints;
+import io.skep.api.system.NetworkCheckEndpoints;
+import io.skep.api.system.SystemEndpoints;
+import io.skep.api.system.UnsupportedEndpoints;
+import io.skep.api.system.WhyEndpoints;
+import io.skep.control.access.AuthorizedView;
+import io.skep.control.access.CallerPermissions;
 import io.skep.engine.Engine;
 import io.skep.wire.ApiCaller;
 import java.util.Map;
@@ -9,59 +51,67 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Assembles the routers of the API from all endpoints. */
-final class Routes {
+public final class Routes {
     private Routes() {}
 
-    static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers) {
-        EngineGate engineGate = new EngineGate(containers);
-        Router router = of(engine, node, events, engineGate, engineGate);
-        new RegistryEndpoints(node, node, engineGate, RegistryRights.ALL).addTo(router);
-        new RegistryManagement(new Gate(node), new RegistryPeers(node)).addTo(router);
-        new EventEndpoints(new Gate(node), events, _ -> true).addTo(router);
-        new WhyEndpoints(new Gate(node), UnaryOperator.identity()).addTo(router);
-        router.detour(new RemoteContainers(node, engineGate));
+    public static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers) {
+        EngineProvider engineProvider = new EngineProvider(containers);
+        Router router = of(engine, node, events, engineProvider, engineProvider);
+        new RegistryEndpoints(node, node, engineProvider, RegistryPermissions.ALL).addTo(router);
+        new RegistryAdminEndpoints(new ClusterProvider(node), new RegistryPeers(node)).addTo(router);
+        new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
+        new WhyEndpoints(new ClusterProvider(node), UnaryOperator.identity()).addTo(router);
+        router.setInterceptor(new RemoteContainers(node, engineProvider));
         return router;
     }
 
     /** Returns the endpoints for somebody who calls with a certificate, or without any where none is demanded. */
-    static Router of(
+    public static Router of(
             EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, ApiCaller caller) {
-        EngineGate engineGate = new EngineGate(containers);
+        EngineProvider engineProvider = new EngineProvider(containers);
         // What the engine knows of networks is more than those who are no administrators may see.
-        EngineGate networks = new EngineGate(
-                containers, () -> Rights.of(node.access(), caller).isAdministrator());
-        SwarmNode seen = new CallerNode(node, caller);
-        Router router = of(engine, seen, events, networks, engineGate);
-        new RegistryEndpoints(node, seen, engineGate, RegistryRights.ofCaller(node, caller)).addTo(router);
+        EngineProvider networks = new EngineProvider(
+                containers, () -> CallerPermissions.of(node.access(), caller).isAdministrator());
+        SwarmNode seen = new AuthorizedNode(node, caller);
+        Router router = of(engine, seen, events, networks, engineProvider);
+        new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node, caller)).addTo(router);
         // Copies are counted on all managers, also on those that the caller does not see.
-        new RegistryManagement(new Gate(seen), new RegistryPeers(node)).addTo(router);
-        new EventEndpoints(new Gate(node), events, new VisibleEvents(node, caller)).addTo(router);
-        new WhyEndpoints(new Gate(node), state -> Sight.of(state, Rights.of(Rights.access(state), caller)))
+        new RegistryAdminEndpoints(new ClusterProvider(seen), new RegistryPeers(node)).addTo(router);
+        new EventEndpoints(new ClusterProvider(node), events, new EventVisibility(node, caller)).addTo(router);
+        new WhyEndpoints(
+                        new ClusterProvider(node),
+                        state ->
+                                AuthorizedView.of(state, CallerPermissions.of(CallerPermissions.access(state), caller)))
                 .addTo(router);
-        router.detour(new Guard(node, caller, new RemoteContainers(node, engineGate)));
+        router.setInterceptor(new AuthorizationFilter(node, caller, new RemoteContainers(node, engineProvider)));
         return router;
     }
 
     /** Returns the cluster's registry alone, for programs of this machine that may be administrators. */
     static Router registry(SwarmNode node, @Nullable Engine containers) {
         Router router = new Router();
-        new RegistryEndpoints(node, node, new EngineGate(containers), RegistryRights.ALL).addTo(router);
-        router.detour(new RegistryRelay(node, containers != null));
+        new RegistryEndpoints(node, node, new EngineProvider(containers), RegistryPermissions.ALL).addTo(router);
+        router.setInterceptor(new RegistryProxy(node, containers != null));
         return router;
     }
 
     /** Returns the cluster's registry alone, for another node. */
-    static Router registryFor(String nodeId, SwarmNode node, EngineGate engine) {
+    static Router registryFor(String nodeId, SwarmNode node, EngineProvider engine) {
         Router router = new Router();
-        Gate gate = new Gate(node);
-        new RegistryEndpoints(node, node, engine, RegistryRights.ofNode(() -> RegistryEndpoints.newest(gate), nodeId))
+        ClusterProvider clusterProvider = new ClusterProvider(node);
+        new RegistryEndpoints(
+                        node,
+                        node,
+                        engine,
+                        RegistryPermissions.ofNode(() -> RegistryEndpoints.latestState(clusterProvider), nodeId))
                 .addTo(router);
         router.add("GET", RemoteRegistry.SETTINGS, _ -> {
             var _ = engine.engine();
-            return new Reply.Whole(
+            return new Reply.Buffered(
                     200,
                     "application/x-protobuf",
-                    RegistryTable.settings(gate.cluster().local()).toByteString(),
+                    RegistryTable.settings(clusterProvider.cluster().localState())
+                            .toByteString(),
                     Map.of());
         });
         return router;
@@ -69,35 +119,39 @@ final class Routes {
 
     /** @param networks the engine whose networks are shown beside those of the cluster */
     private static Router of(
-            EngineInfo engine, SwarmNode node, EventBuffer events, EngineGate networks, EngineGate engineGate) {
+            EngineInfo engine,
+            SwarmNode node,
+            EventBuffer events,
+            EngineProvider networks,
+            EngineProvider engineProvider) {
         Router router = new Router();
-        Gate gate = new Gate(node);
-        new SystemEndpoints(engine, node, events, engineGate).addTo(router);
+        ClusterProvider clusterProvider = new ClusterProvider(node);
+        new SystemEndpoints(engine, node, events, engineProvider).addTo(router);
         new ConditionEndpoints(node).addTo(router);
-        new SwarmEndpoints(gate, node).addTo(router);
-        new NodeEndpoints(gate).addTo(router);
-        new ServiceEndpoints(gate).addTo(router);
-        new TaskEndpoints(gate).addTo(router);
-        new LogEndpoints(gate).addTo(router);
-        new AccessEndpoints(gate, new AuditLog(engine.auditFile())).addTo(router);
-        new SecretEndpoints(gate).addTo(router);
-        new NetworkEndpoints(gate, networks).addTo(router);
-        new NetworkCheckEndpoints(gate, engineGate).addTo(router);
-        new SwarmContainerList(gate, node, engineGate).addTo(router);
-        new ContainerEndpoints(engineGate).addTo(router);
-        addContainers(router, engineGate);
-        new VolumeEndpoints(engineGate).addTo(router);
-        new ImageEndpoints(engineGate).addTo(router);
-        new BuildEndpoints(engineGate, new ClusterBoards(node)).addTo(router);
-        AbsentEndpoints.addTo(router);
+        new SwarmEndpoints(clusterProvider, node).addTo(router);
+        new NodeEndpoints(clusterProvider).addTo(router);
+        new ServiceEndpoints(clusterProvider).addTo(router);
+        new TaskEndpoints(clusterProvider).addTo(router);
+        new ServiceLogEndpoints(clusterProvider).addTo(router);
+        new AccessEndpoints(clusterProvider, new AuditLog(engine.auditFile())).addTo(router);
+        new SecretEndpoints(clusterProvider).addTo(router);
+        new NetworkEndpoints(clusterProvider, networks).addTo(router);
+        new NetworkCheckEndpoints(clusterProvider, engineProvider).addTo(router);
+        new SwarmContainerList(clusterProvider, node, engineProvider).addTo(router);
+        new ContainerEndpoints(engineProvider).addTo(router);
+        addContainers(router, engineProvider);
+        new VolumeEndpoints(engineProvider).addTo(router);
+        new ImageEndpoints(engineProvider).addTo(router);
+        new BuildEndpoints(engineProvider, new ClusterBuildNodes(node)).addTo(router);
+        UnsupportedEndpoints.addTo(router);
         return router;
     }
 
     /** Adds the endpoints about one container, or a process in it: those that other nodes may ask for too. */
-    static void addContainers(Router router, EngineGate engineGate) {
-        new ContainerEndpoints(engineGate).addForOne(router);
-        new ExecEndpoints(engineGate).addTo(router);
-        new ContainerFileEndpoints(engineGate).addTo(router);
-        new StatisticsEndpoints(engineGate).addTo(router);
+    static void addContainers(Router router, EngineProvider engineProvider) {
+        new ContainerEndpoints(engineProvider).addPerContainerEndpoints(router);
+        new ExecEndpoints(engineProvider).addTo(router);
+        new ContainerFileEndpoints(engineProvider).addTo(router);
+        new StatsEndpoints(engineProvider).addTo(router);
     }
 }

@@ -1,7 +1,7 @@
 package io.skep.api;
 
 import io.netty.channel.Channel;
-import io.skep.control.access.Rights;
+import io.skep.control.access.CallerPermissions;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import java.io.IOException;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class ScopedSockets {
     private static final Logger LOG = LoggerFactory.getLogger(ScopedSockets.class);
 
-    private final Path folder;
+    private final Path directory;
     private final Opener opener;
     private final Map<String, Channel> open = new HashMap<>();
     private volatile Set<String> wanted = Set.of();
@@ -34,15 +34,15 @@ final class ScopedSockets {
     }
 
     ScopedSockets(Path folder, Opener opener) {
-        this.folder = folder;
+        this.directory = folder;
         this.opener = opener;
     }
 
     /** Takes over what the rules say now; returns at once, as it is asked often. */
-    void follow(Access access) {
+    void reconcile(Access access) {
         Set<String> subjects = access.getRulesList().stream()
                 .map(AccessRule::getSubject)
-                .filter(subject -> subject.startsWith(Rights.SOCKET))
+                .filter(subject -> subject.startsWith(CallerPermissions.SOCKET))
                 .collect(Collectors.toSet());
         if (!subjects.equals(wanted)) {
             wanted = subjects;
@@ -63,8 +63,9 @@ final class ScopedSockets {
             if (open.containsKey(subject)) {
                 continue;
             }
-            Path path =
-                    folder.resolve(subject.substring(Rights.SOCKET.length())).resolve("docker.sock");
+            Path path = directory
+                    .resolve(subject.substring(CallerPermissions.SOCKET.length()))
+                    .resolve("docker.sock");
             try {
                 open.put(subject, opener.listen(new ListenAddress.Scoped(path, subject)));
                 LOG.info("api: listening on {} for {}", path, subject);

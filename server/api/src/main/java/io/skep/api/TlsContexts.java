@@ -4,8 +4,8 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.skep.certs.TlsIdentity;
-import io.skep.certs.TlsMaterial;
+import io.skep.certs.tls.TlsIdentity;
+import io.skep.certs.tls.TlsMaterial;
 import java.time.InstantSource;
 import javax.net.ssl.SSLException;
 

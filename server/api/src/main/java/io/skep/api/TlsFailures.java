@@ -1,6 +1,6 @@
 package io.skep.api;
 
-import io.skep.certs.PeerRefusal;
+import io.skep.certs.x509.PeerRejection;
 import java.nio.channels.ClosedChannelException;
 import java.util.Locale;
 
@@ -10,12 +10,12 @@ final class TlsFailures {
 
     /** Returns the precise reason, found anywhere in the chain of causes. */
     static String reason(Throwable failure) {
-        return PeerRefusal.of(failure).map(TlsFailures::refusal).orElseGet(() -> other(failure));
+        return PeerRejection.of(failure).map(TlsFailures::describeRejection).orElseGet(() -> other(failure));
     }
 
-    private static String refusal(PeerRefusal.Reason reason) {
+    private static String describeRejection(PeerRejection.Reason reason) {
         String details = " (" + reason.message() + ")";
-        return switch (reason.refusal()) {
+        return switch (reason.rejection()) {
             case MISSING -> "the client sent no certificate";
             case UNKNOWN_ISSUER -> "the client certificate was signed by an unknown CA" + details;
             case EXPIRED -> "the client certificate has expired" + details;

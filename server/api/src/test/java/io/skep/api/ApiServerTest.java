@@ -3,6 +3,7 @@ package io.skep.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.api.backend.EngineInfo;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the server with raw HTTP. */
-class ApiServerTest {
+public class ApiServerTest {
     @TempDir
     Path folder;
 
@@ -42,13 +43,13 @@ class ApiServerTest {
         server.close();
     }
 
-    static EngineInfo engine(Path folder) {
+    public static EngineInfo engine(Path folder) {
         return new EngineInfo(
                 "ID", "board", "0.1.0", "abc", "", folder, () -> List.of("a=b"), () -> false, () -> List.of("careful"));
     }
 
     @Test
-    void pingTellsVersionAndPartInSwarm() throws IOException {
+    void pingReportsVersionAndSwarmRole() throws IOException {
         String answer = talk("GET /_ping HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
 
         assertThat(answer)
@@ -62,7 +63,7 @@ class ApiServerTest {
     }
 
     @Test
-    void anErrorOfTheProgramIsAnAnswerTooAndLogged() throws Exception {
+    void internalErrorIsReturnedAndLogged() throws Exception {
         EngineInfo broken = new EngineInfo("ID", "board", "0.1.0", "abc", "", folder, List::of, () -> false, () -> {
             throw new NoClassDefFoundError("io/skep/Gone");
         });
@@ -124,12 +125,12 @@ class ApiServerTest {
 
     @ParameterizedTest
     @MethodSource("garbage")
-    void badRequestGetsJsonErrorAndEnd(String request, int status) throws IOException {
+    void malformedRequestGetsJsonErrorAndClose(String request, int status) throws IOException {
         assertThat(talk(request)).startsWith("HTTP/1.1 " + status).contains("{\"message\":\"");
     }
 
     @Test
-    void refusedClientThatGoesOnSendingStillReadsWhy() throws IOException {
+    void rejectedClientThatKeepsSendingReceivesTheError() throws IOException {
         for (int i = 0; i < 20; i++) {
             assertThat(talk("GET / HTTP/1.1\r\nX: " + "a".repeat(2_000_000) + "\r\n\r\n"))
                     .startsWith("HTTP/1.1 431");
@@ -162,7 +163,7 @@ class ApiServerTest {
     }
 
     @Test
-    void halfClosedClientStillGetsItsAnswer() throws IOException {
+    void halfClosedClientReceivesResponse() throws IOException {
         try (Socket socket = connect()) {
             socket.getOutputStream()
                     .write("GET /_ping HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -172,7 +173,7 @@ class ApiServerTest {
     }
 
     @Test
-    void bodyThatIsTooLargeIsRefused() throws IOException {
+    void rejectsOversizedBody() throws IOException {
         int length = HttpConnection.BODY_BYTES_MAX + 1;
         String answer = talk("POST /swarm/init HTTP/1.1\r\nConnection: close\r\nContent-Type: application/json\r\n"
                 + "Content-Length: " + length + "\r\n\r\n" + " ".repeat(length));
@@ -181,7 +182,7 @@ class ApiServerTest {
     }
 
     @Test
-    void announcedBodyThatIsTooLargeIsRefusedBeforeItIsSent() throws IOException {
+    void rejectsOversizedBodyBeforeContinue() throws IOException {
         String answer = talk("POST /swarm/init HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 99999999\r\n\r\n");
 
         assertThat(answer).startsWith("HTTP/1.1 413");
@@ -205,14 +206,14 @@ class ApiServerTest {
     }
 
     @Test
-    void unknownGroupIsNamed() {
+    void reportsUnknownGroup() {
         assertThatThrownBy(() -> server.listen(new ListenAddress.Unix(folder.resolve("x.sock"), "no-such-group")))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("group 'no-such-group' not found");
     }
 
     @Test
-    void portInUseIsNamed() {
+    void reportsPortInUse() {
         assertThatThrownBy(() -> server.listen(new ListenAddress.Tcp(address, null)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("tcp://")
@@ -220,7 +221,7 @@ class ApiServerTest {
     }
 
     @Test
-    void descriptorThatIsNoSocketIsRefused() {
+    void rejectsNonSocketDescriptor() {
         assertThatThrownBy(() -> server.listen(new ListenAddress.Descriptor(9_999, null)))
                 .hasMessageContaining("file descriptor was not inherited");
     }

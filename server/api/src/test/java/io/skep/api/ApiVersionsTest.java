@@ -2,7 +2,9 @@ package io.skep.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.certs.RootCertificateAuthority;
+import io.skep.api.backend.EngineInfo;
+import io.skep.api.http.Router;
+import io.skep.certs.swarm.RootCertificateAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,7 +30,7 @@ class ApiVersionsTest {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final FakeNode node = new FakeNode();
     private FakeCluster cluster;
-    private ServedEngine served;
+    private EngineFixture served;
     private DockerCli docker;
 
     @BeforeAll
@@ -36,7 +38,7 @@ class ApiVersionsTest {
         cluster =
                 FakeCluster.start(RootCertificateAuthority.create(Instant.now()).certificatePem());
         node.manage(cluster, FakeCluster.MANAGER_ID, "10.0.0.1");
-        served = new ServedEngine("/skep-api-versions-test", node);
+        served = new EngineFixture("/skep-api-versions-test", node);
         served.importImage();
         docker = DockerCli.on(DockerCli.programs().findFirst().orElseThrow(), served.socket());
         docker.ok("create", "--name=idle", "--network=none", "bb");

@@ -135,7 +135,7 @@ public final class ClientRequests {
                     line.replace("$id", id).replace("$long", "a".repeat(40_000)).split(" -> ", 2);
             String[] request = sides[0].split(" ", 3);
             String[] answer = sides[1].split(" ", 2);
-            SocketApi.Answer given =
+            SocketApi.Response given =
                     api.send(request[0], escaped(request[1]), request.length < 3 ? "" : request[2], PATIENCE);
             assertThat(given.status()).as("%s: %s", line, given.body()).isEqualTo(Integer.parseInt(answer[0]));
             if (answer.length > 1) {

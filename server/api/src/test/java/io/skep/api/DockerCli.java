@@ -14,9 +14,9 @@ import java.util.stream.Stream;
  *
  * @param program the path of the binary
  */
-record DockerCli(String program, Map<String, String> environment) {
+public record DockerCli(String program, Map<String, String> environment) {
     /** Returns the commands that this machine has: the newest and, where there is one, that of the distribution. */
-    static Stream<String> programs() {
+    public static Stream<String> programs() {
         List<String> found = new ArrayList<>();
         for (String candidate : List.of("/usr/local/bin/docker", "/usr/bin/docker")) {
             if (Files.isExecutable(Path.of(candidate))) {
@@ -26,14 +26,14 @@ record DockerCli(String program, Map<String, String> environment) {
         return found.stream();
     }
 
-    static DockerCli on(String program, Path socket) {
+    public static DockerCli on(String program, Path socket) {
         return new DockerCli(program, Map.of("DOCKER_HOST", "unix://" + socket));
     }
 
     /** The exit code and output of a command. */
-    record Result(int exit, String out, String err) {}
+    public record Result(int exit, String out, String err) {}
 
-    Result run(String... arguments) throws IOException, InterruptedException {
+    public Result run(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(program);
         command.addAll(List.of(arguments));
@@ -61,7 +61,7 @@ record DockerCli(String program, Map<String, String> environment) {
     }
 
     /** Runs a command that must succeed, and returns what it prints. */
-    String ok(String... arguments) throws IOException, InterruptedException {
+    public String ok(String... arguments) throws IOException, InterruptedException {
         Result result = run(arguments);
         if (result.exit() != 0) {
             throw new AssertionError(List.of(arguments) + " failed: " + result);

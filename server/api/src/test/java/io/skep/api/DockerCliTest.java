@@ -3,7 +3,9 @@ package io.skep.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.skep.certs.RootCertificateAuthority;
+import io.skep.api.backend.ObjectLookup;
+import io.skep.api.backend.SwarmNode;
+import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.store.Kind;
 import io.skep.wire.LogStream;
 import io.skep.wire.Service;
@@ -101,7 +103,7 @@ class DockerCliTest {
 
     @ParameterizedTest
     @MethodSource("io.skep.api.DockerCli#programs")
-    void serviceLife(String program) throws Exception {
+    void serviceLifecycle(String program) throws Exception {
         DockerCli docker = docker(program);
         docker.ok("secret", "create", "s1", secretFile());
         docker.ok("config", "create", "--label", "a=b", "c1", secretFile());
@@ -292,12 +294,12 @@ class DockerCliTest {
         assertThat(docker.ok("swarm", "unlock-key", "-q")).startsWith("SWMKEY-1-");
         assertThat(docker.ok("swarm", "ca")).startsWith("-----BEGIN CERTIFICATE-----");
         docker.ok("swarm", "leave", "--force");
-        assertThat(node.asked).containsExactly(true);
+        assertThat(node.requests).containsExactly(true);
     }
 
     @ParameterizedTest
     @MethodSource("io.skep.api.DockerCli#programs")
-    void initAndJoinPassOnTheirFlags(String program) throws Exception {
+    void initAndJoinForwardTheirFlags(String program) throws Exception {
         DockerCli docker = docker(program);
 
         String printed = docker.ok(
@@ -317,7 +319,7 @@ class DockerCliTest {
                 "2",
                 "--force-new-cluster");
         assertThat(printed).contains("is now a manager").contains("docker swarm join --token SWMTKN-1-");
-        assertThat(node.asked.getFirst()).isInstanceOfSatisfying(SwarmNode.InitRequest.class, init -> {
+        assertThat(node.requests.getFirst()).isInstanceOfSatisfying(SwarmNode.InitRequest.class, init -> {
             assertThat(init.listenAddress()).isEqualTo("0.0.0.0:2377");
             assertThat(init.advertiseAddress()).isEqualTo("10.0.0.1");
             assertThat(init.dataPathPort()).isEqualTo(7789);
@@ -331,7 +333,7 @@ class DockerCliTest {
         });
         assertThat(docker.ok("swarm", "join", "--token", "SWMTKN-1-x", "10.0.0.9:2377"))
                 .contains("joined a swarm as a manager");
-        assertThat(node.asked.getLast()).isInstanceOfSatisfying(SwarmNode.JoinRequest.class, request -> {
+        assertThat(node.requests.getLast()).isInstanceOfSatisfying(SwarmNode.JoinRequest.class, request -> {
             assertThat(request.remoteAddresses()).containsExactly("10.0.0.9:2377");
             assertThat(request.joinToken()).isEqualTo("SWMTKN-1-x");
         });
@@ -339,11 +341,12 @@ class DockerCliTest {
 
     @ParameterizedTest
     @MethodSource("io.skep.api.DockerCli#programs")
-    void logsOfAService(String program) throws Exception {
+    void serviceLogs(String program) throws Exception {
         DockerCli docker = docker(program);
         docker.ok("service", "create", "-d", "--no-resolve-image", "--name", "web", "busybox");
-        Service web = Lookup.find(cluster.local(), Kind.SERVICE, "web");
-        Task task = List.copyOf(cluster.local().tasksOfService(web.getId())).getFirst();
+        Service web = ObjectLookup.find(cluster.localState(), Kind.SERVICE, "web");
+        Task task =
+                List.copyOf(cluster.localState().tasksOfService(web.getId())).getFirst();
         cluster.addLog(task, LogStream.LOG_STREAM_STDOUT, "to out\n");
         cluster.addLog(task, LogStream.LOG_STREAM_STDERR, "to err\n");
 
@@ -411,7 +414,7 @@ class DockerCliTest {
 
     @ParameterizedTest
     @MethodSource("io.skep.api.DockerCli#programs")
-    void whatIsNotThereNamesItself(String program) throws Exception {
+    void reportsUnsupportedFeatures(String program) throws Exception {
         DockerCli docker = docker(program);
 
         assertThat(docker.run("ps").err()).contains("this node has no container engine");
@@ -419,6 +422,6 @@ class DockerCliTest {
         assertThat(docker.run("service", "create", "-d", "--name", "web", "busybox")
                         .err())
                 .contains("could not be accessed on a registry");
-        assertThat(cluster.local().table(Kind.SERVICE).byName("web")).isNotNull();
+        assertThat(cluster.localState().table(Kind.SERVICE).byName("web")).isNotNull();
     }
 }

@@ -2,8 +2,10 @@ package io.skep.api;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.BlockingClientCall;
-import io.skep.control.CommandException;
+import io.skep.api.http.TimeParameters;
+import io.skep.api.json.EnumNames;
 import io.skep.control.ControlLoop;
+import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.RandomIds;
 import io.skep.store.ClusterState;
@@ -60,8 +62,8 @@ import org.jspecify.annotations.Nullable;
  * An in-memory cluster with the real control loop and store, and fake agents that move each task to its desired state.
  * It has one manager and no Raft log.
  */
-final class FakeCluster implements ClusterAccess, AutoCloseable {
-    static final String MANAGER_ID = "managernodexxxxxxxxxxxxxx";
+public final class FakeCluster implements ClusterAccess, AutoCloseable {
+    public static final String MANAGER_ID = "managernodexxxxxxxxxxxxxx";
     static final String WORKER_ID = "workernodexxxxxxxxxxxxxxx";
     private static final Duration SESSIONS_INTERVAL = Duration.ofSeconds(1);
 
@@ -72,7 +74,7 @@ final class FakeCluster implements ClusterAccess, AutoCloseable {
     private @Nullable Future<?> wake;
 
     /** When set, every read and write is refused with it. */
-    volatile @Nullable CommandException trouble;
+    public volatile @Nullable CommandException failure;
 
     /** What a log subscription gets, and the warning at its end. */
     final List<SubscribeLogsMessage> logs = new CopyOnWriteArrayList<>();
@@ -85,7 +87,7 @@ final class FakeCluster implements ClusterAccess, AutoCloseable {
     }
 
     /** Returns a cluster of one manager and one worker, both ready, both with an engine. */
-    static FakeCluster start(ByteString rootCertificate) {
+    public static FakeCluster start(ByteString rootCertificate) {
         FakeCluster cluster = new FakeCluster();
         cluster.watches.add(cluster.store.watch(cluster::agents));
         cluster.execute(Command.newBuilder()
@@ -145,7 +147,7 @@ final class FakeCluster implements ClusterAccess, AutoCloseable {
     }
 
     /** Changes the state without a command. */
-    void submit(Consumer<Transaction> change) {
+    public void submit(Consumer<Transaction> change) {
         CompletableFuture.runAsync(() -> step(change, List.of()), control).join();
     }
 
@@ -163,7 +165,7 @@ final class FakeCluster implements ClusterAccess, AutoCloseable {
         if (!transaction.events().isEmpty() || step.outcomes().stream().anyMatch(outcome -> outcome.result() != null)) {
             LogEntry entry = LogEntry.newBuilder()
                     .setBaseVersion(head.version())
-                    .setAt(Times.of(now))
+                    .setAt(TimeParameters.of(now))
                     .addTransactions(transaction.toLog())
                     .build();
             store.apply(head.version() + 1, entry.toByteString());
@@ -220,9 +222,9 @@ final class FakeCluster implements ClusterAccess, AutoCloseable {
                                 .addUpdates(ReportTaskStatus.TaskStatusUpdate.newBuilder()
                                         .setTaskId(task.getId())
                                         .setStatus(TaskStatus.newBuilder()
-                                                .setTimestamp(Times.of(Instant.now()))
+                                                .setTimestamp(TimeParameters.of(Instant.now()))
                                                 .setState(state)
-                                                .setMessage(Enums.lower(state))
+                                                .setMessage(EnumNames.lower(state))
                                                 .setContainer(ContainerStatus.newBuilder()
                                                         .setContainerId("c-" + task.getId())
                                                         .setPid(4711))))))
@@ -230,14 +232,14 @@ final class FakeCluster implements ClusterAccess, AutoCloseable {
     }
 
     /** Adds a line to what log subscriptions get. */
-    void addLog(Task task, LogStream stream, String line) {
+    public void addLog(Task task, LogStream stream, String line) {
         logs.add(SubscribeLogsMessage.newBuilder()
                 .addMessages(LogMessage.newBuilder()
                         .setContext(LogContext.newBuilder()
                                 .setServiceId(task.getServiceId())
                                 .setTaskId(task.getId())
                                 .setNodeId(task.getNodeId()))
-                        .setTimestamp(Times.of(Instant.parse("2026-01-02T03:04:05.006Z")))
+                        .setTimestamp(TimeParameters.of(Instant.parse("2026-01-02T03:04:05.006Z")))
                         .setStream(stream)
                         .setData(ByteString.copyFromUtf8(line)))
                 .build());
@@ -250,12 +252,12 @@ final class FakeCluster implements ClusterAccess, AutoCloseable {
     }
 
     @Override
-    public ClusterState local() {
+    public ClusterState localState() {
         return store.state();
     }
 
     private void refuse() {
-        CommandException refusal = trouble;
+        CommandException refusal = failure;
         if (refusal != null) {
             throw refusal;
         }
@@ -274,8 +276,8 @@ final class FakeCluster implements ClusterAccess, AutoCloseable {
         } catch (CompletionException e) {
             throw new IllegalStateException("the control loop failed", e);
         }
-        if (outcome.refusal() != null) {
-            throw outcome.refusal();
+        if (outcome.error() != null) {
+            throw outcome.error();
         }
         CommandResult result = outcome.result();
         if (result == null) {

@@ -1,6 +1,8 @@
 package io.skep.api;
 
-import io.skep.control.access.Rights;
+import io.skep.api.backend.RemoteRegistry;
+import io.skep.api.backend.SwarmNode;
+import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
 import io.skep.wire.Access;
 import io.skep.wire.Peer;
@@ -12,15 +14,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A node whose state the test sets and that records its requests. */
-final class FakeNode implements SwarmNode {
-    volatile Status status = new Status(LocalState.INACTIVE, "", "", false, "", List.of());
-    volatile @Nullable ClusterAccess cluster;
+public final class FakeNode implements SwarmNode {
+    public volatile Status status = new Status(LocalState.INACTIVE, "", "", false, "", List.of());
+    public volatile @Nullable ClusterAccess cluster;
     /** Open while the manager of this node is being started. */
-    volatile CountDownLatch started = new CountDownLatch(0);
+    public volatile CountDownLatch started = new CountDownLatch(0);
 
-    final List<Object> asked = new ArrayList<>();
+    final List<Object> requests = new ArrayList<>();
 
-    void manage(ClusterAccess access, String nodeId, String address) {
+    public void manage(ClusterAccess access, String nodeId, String address) {
         cluster = access;
         status = new Status(
                 LocalState.ACTIVE,
@@ -40,10 +42,10 @@ final class FakeNode implements SwarmNode {
     }
 
     /** Rules that this node heard of, while its state is older than they are. */
-    volatile @Nullable Access heard;
+    public volatile @Nullable Access accessOverride;
 
     /** Runs after the rules were read and before they are returned. */
-    volatile Runnable afterAccessRead = () -> {};
+    public volatile Runnable afterAccessRead = () -> {};
 
     @Override
     public Access access() {
@@ -53,12 +55,12 @@ final class FakeNode implements SwarmNode {
     }
 
     private Access currentAccess() {
-        Access newer = heard;
+        Access newer = accessOverride;
         if (newer != null) {
             return newer;
         }
         ClusterAccess known = cluster;
-        return known == null ? Access.getDefaultInstance() : Rights.access(known.local());
+        return known == null ? Access.getDefaultInstance() : CallerPermissions.access(known.localState());
     }
 
     @Override
@@ -73,23 +75,23 @@ final class FakeNode implements SwarmNode {
 
     @Override
     public synchronized String init(InitRequest request) {
-        asked.add(request);
+        requests.add(request);
         return status.nodeId();
     }
 
     @Override
     public synchronized void join(JoinRequest request) {
-        asked.add(request);
+        requests.add(request);
     }
 
     @Override
     public synchronized void leave(boolean force) {
-        asked.add(force);
+        requests.add(force);
     }
 
     @Override
     public synchronized void unlock(String key) {
-        asked.add(key);
+        requests.add(key);
     }
 
     @Override

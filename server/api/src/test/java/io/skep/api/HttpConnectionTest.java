@@ -10,6 +10,10 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.skep.api.auth.AuditLog;
+import io.skep.api.auth.RequestAuthenticator;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -34,7 +38,7 @@ class HttpConnectionTest {
         router.addStreamed(
                 "POST", "/stream", _ -> new Reply.Streamed(200, "text/plain", out -> out.write(new byte[] {'x'})));
         router.add("GET", "/next", _ -> Reply.text("second response", Map.of()));
-        Admission authenticator = new Admission(
+        RequestAuthenticator authenticator = new RequestAuthenticator(
                 new FakeNode(), new AuditLog(directory.resolve("audit.log")), router, router, _ -> router);
         Channel listener = new ServerBootstrap()
                 .group(group)

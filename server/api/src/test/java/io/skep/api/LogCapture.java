@@ -9,19 +9,19 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** Captures log output while it is open. Tests log to the standard streams. */
-final class LogCapture implements AutoCloseable {
+public final class LogCapture implements AutoCloseable {
     private final PrintStream out = System.out;
     private final PrintStream err = System.err;
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
 
-    LogCapture() {
+    public LogCapture() {
         PrintStream lineByLine = new PrintStream(new Lines(), true, StandardCharsets.UTF_8);
         System.setOut(lineByLine);
         System.setErr(lineByLine);
     }
 
     /** Waits for a line that holds the text and returns it. */
-    String await(String text) throws InterruptedException {
+    public String await(String text) throws InterruptedException {
         while (true) {
             String line = lines.poll(20, TimeUnit.SECONDS);
             if (line == null) {
@@ -34,7 +34,7 @@ final class LogCapture implements AutoCloseable {
     }
 
     /** Returns the lines that came since the last one that was awaited. */
-    List<String> others() {
+    public List<String> others() {
         return List.copyOf(lines);
     }
 

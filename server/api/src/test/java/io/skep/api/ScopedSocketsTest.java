@@ -3,7 +3,7 @@ package io.skep.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.skep.certs.RootCertificateAuthority;
+import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
@@ -29,7 +29,7 @@ class ScopedSocketsTest {
     Path folder;
 
     @Test
-    void whoComesOverItMayDoWhatItsRuleSaysAlsoBeforeTheOthersHold() throws Exception {
+    void socketRuleAppliesWhileAccessControlIsDisabled() throws Exception {
         FakeNode node = new FakeNode();
         try (FakeCluster cluster = FakeCluster.start(
                         RootCertificateAuthority.create(Instant.now()).certificatePem());
@@ -52,7 +52,7 @@ class ScopedSocketsTest {
     }
 
     @Test
-    void thereIsOneAsLongAsARuleNamesIt() throws Exception {
+    void socketExistsWhileARuleNamesIt() throws Exception {
         BlockingQueue<ListenAddress.Scoped> opened = new LinkedBlockingQueue<>();
         EmbeddedChannel channel = new EmbeddedChannel();
         CountDownLatch closed = new CountDownLatch(1);
@@ -62,10 +62,10 @@ class ScopedSocketsTest {
             return channel;
         });
 
-        sockets.follow(Access.newBuilder().addRules(RULE).build());
+        sockets.reconcile(Access.newBuilder().addRules(RULE).build());
         assertThat(opened.poll(20, TimeUnit.SECONDS))
                 .isEqualTo(new ListenAddress.Scoped(folder.resolve("traefik/docker.sock"), "socket:traefik"));
-        sockets.follow(Access.getDefaultInstance());
+        sockets.reconcile(Access.getDefaultInstance());
         assertThat(closed.await(20, TimeUnit.SECONDS)).isTrue();
     }
 }

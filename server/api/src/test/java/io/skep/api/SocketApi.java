@@ -28,7 +28,7 @@ public final class SocketApi {
     }
 
     /** The status and body of a response. */
-    public record Answer(int status, String body) {}
+    public record Response(int status, String body) {}
 
     /** The request did not leave this process. */
     public static final class NotSentException extends IOException {
@@ -45,7 +45,7 @@ public final class SocketApi {
      * @throws NotSentException when the engine cannot have seen it
      * @throws IOException when there was no complete answer in time
      */
-    public Answer send(String method, String path, String body, Duration patience) throws IOException {
+    public Response send(String method, String path, String body, Duration patience) throws IOException {
         try (SocketChannel channel = SocketChannel.open(java.net.StandardProtocolFamily.UNIX)) {
             Future<?> limit = CLOCK.schedule(() -> close(channel), patience.toNanos(), TimeUnit.NANOSECONDS);
             try {
@@ -93,7 +93,7 @@ public final class SocketApi {
     }
 
     /** The connection ends with the answer; a body that was cut short must not pass for a whole one. */
-    private static Answer parse(String text) throws IOException {
+    private static Response parse(String text) throws IOException {
         int blank = text.indexOf("\r\n\r\n");
         if (blank < 0 || !text.startsWith("HTTP/1.1 ")) {
             throw new IOException("no answer, but: " + text);
@@ -102,7 +102,7 @@ public final class SocketApi {
         String rest = text.substring(blank + 4);
         int status = Integer.parseInt(text.substring(9, 12));
         if (head.contains("\r\ntransfer-encoding: chunked")) {
-            return new Answer(status, unchunked(rest));
+            return new Response(status, unchunked(rest));
         }
         int length = head.indexOf("\r\ncontent-length: ");
         if (length >= 0) {
@@ -111,7 +111,7 @@ public final class SocketApi {
                 throw new IOException("the answer was cut short");
             }
         }
-        return new Answer(status, rest);
+        return new Response(status, rest);
     }
 
     private static String unchunked(String chunks) throws IOException {

@@ -3,7 +3,7 @@ package io.skep.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.handler.ssl.SslContext;
-import io.skep.certs.TlsMaterial;
+import io.skep.certs.tls.TlsMaterial;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -232,7 +232,7 @@ class TlsTest {
     }
 
     @Test
-    void otherClientsAreRefusedAtTheHandshakeAndTheLogSaysWhy() throws Exception {
+    void rejectsOtherClientsAndLogsTheReason() throws Exception {
         assertThat(refusal("expired")).contains("127.0.0.1").contains("the client certificate has expired");
         assertThat(refusal("foreign")).contains("the client certificate was signed by an unknown CA");
         assertThat(refusal("wrong")).contains("the client certificate is not valid for client authentication");
@@ -240,7 +240,7 @@ class TlsTest {
     }
 
     @Test
-    void aClientThatDoesNotTrustTheServerIsToldApart() throws Exception {
+    void logsClientThatRejectsServerCertificate() throws Exception {
         for (String version : List.of("1.3", "1.2")) {
             try (LogCapture log = new LogCapture()) {
                 DockerCli.Result result = new DockerCli("/usr/bin/curl", Map.of())
@@ -273,7 +273,7 @@ class TlsTest {
     }
 
     @Test
-    void plainTextIsToldWhatIsWrong() throws Exception {
+    void plainHttpGetsAnError() throws Exception {
         try (Socket socket = new Socket(address.getAddress(), address.getPort())) {
             socket.getOutputStream().write("GET /_ping HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
@@ -283,7 +283,7 @@ class TlsTest {
     }
 
     @Test
-    void renewedCertificateServesNewConnectionsWhileOldOnesGoOn() throws Exception {
+    void renewedCertificateAppliesToNewConnectionsOnly() throws Exception {
         var tls = javax.net.ssl.SSLContext.getInstance("TLS");
         var keys = javax.net.ssl.KeyManagerFactory.getInstance("PKIX");
         keys.init(keyStore("client"), new char[0]);

@@ -36,10 +36,10 @@ public final class TokenRegistry implements AutoCloseable {
     public final String address;
 
     /** The scopes that were asked for, each behind what was shown for it. */
-    final List<String> asked = new CopyOnWriteArrayList<>();
+    public final List<String> asked = new CopyOnWriteArrayList<>();
 
     /** A repository that nobody may use any more. */
-    volatile String hidden = "";
+    public volatile String hidden = "";
 
     private final HttpServer tokens;
     private final Process registry;

@@ -66,7 +66,7 @@ final class WebSocketFramesTest {
     }
 
     @Property(seed = "1")
-    void whatAClientSendsArrives(@ForAll @Size(max = 300) byte[] content, @ForAll @IntRange(max = 300) int cut) {
+    void deliversClientFrames(@ForAll @Size(max = 300) byte[] content, @ForAll @IntRange(max = 300) int cut) {
         EmbeddedChannel channel = channel();
         byte[] frame = frame(content);
         int at = Math.min(cut, frame.length);
@@ -78,19 +78,19 @@ final class WebSocketFramesTest {
     }
 
     @Property(seed = "1")
-    void noBytesDoHarm(@ForAll @Size(max = 100) byte[] bytes) {
+    void survivesArbitraryBytes(@ForAll @Size(max = 100) byte[] bytes) {
         assertThat(send(bytes)).isLessThanOrEqualTo(bytes.length);
     }
 
     @Property(seed = "1")
-    void aBrokenFrameArrivesOrEndsTheConnection(@ForAll @IntRange(max = 20) int at, @ForAll byte value) {
+    void corruptedFrameIsDeliveredOrClosesConnection(@ForAll @IntRange(max = 20) int at, @ForAll byte value) {
         byte[] frame = frame(new byte[40]);
         frame[at] = value;
         assertThat(send(frame)).isLessThanOrEqualTo(frame.length);
     }
 
     @Example
-    void aFrameOfMoreThanAMebibyteIsRefusedByItsHeader() {
+    void rejectsOversizedFrameByItsHeader() {
         byte[] header = Arrays.copyOf(frame(new byte[(1 << 20) + 1]), 14);
         EmbeddedChannel channel = channel();
         try {

@@ -2,9 +2,9 @@ package io.skep.daemon;
 
 import io.skep.agent.HostDescription;
 import io.skep.api.ApiServer;
-import io.skep.api.AuditLog;
-import io.skep.api.ContainerCalls;
-import io.skep.api.EngineInfo;
+import io.skep.api.NodeCallHandler;
+import io.skep.api.auth.AuditLog;
+import io.skep.api.backend.EngineInfo;
 import io.skep.common.EngineException;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
@@ -14,14 +14,14 @@ import io.skep.daemon.config.Configuration.TlsMode;
 import io.skep.daemon.config.ConfigurationException;
 import io.skep.daemon.config.LoadedConfiguration;
 import io.skep.daemon.node.FeatureLevelFile;
-import io.skep.daemon.node.LanNames;
+import io.skep.daemon.node.LanDnsService;
 import io.skep.daemon.node.NodeRunner;
 import io.skep.daemon.node.NodeSettings;
 import io.skep.daemon.node.TrustedClock;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.log.SyslogForwarder;
-import io.skep.linux.Machine;
+import io.skep.linux.HostMachine;
 import io.skep.manager.ClusterAccess;
 import io.skep.task.EngineExecutor;
 import io.skep.task.TaskNode;
@@ -66,7 +66,7 @@ final class Daemon {
     private final ServiceManager serviceManager;
     private final StopSignal stop = new StopSignal();
     private final HostShutdown hostShutdown;
-    private final Deque<Part> parts = new ArrayDeque<>();
+    private final Deque<Component> components = new ArrayDeque<>();
     private final ScheduledExecutorService housekeeping = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("housekeeping").factory());
     private final NodeConditions conditions = new NodeConditions(Clock.systemUTC());
@@ -77,7 +77,7 @@ final class Daemon {
     private volatile @Nullable ServerCertificates certificates;
 
     /** A started component that must be closed. */
-    private record Part(String name, AutoCloseable resource) {}
+    private record Component(String name, AutoCloseable resource) {}
 
     /** @param reader reads the configuration anew, for a reload */
     Daemon(LoadedConfiguration atStart, Supplier<LoadedConfiguration> reader, ServiceManager serviceManager) {
@@ -94,8 +94,8 @@ final class Daemon {
      * @param whenReady called once the API is served
      */
     int run(Runnable whenReady) throws StartException {
-        Signals.handle("TERM", this::end);
-        Signals.handle("INT", this::end);
+        Signals.handle("TERM", this::requestStop);
+        Signals.handle("INT", this::requestStop);
         Signals.handle("PWR", hostShutdown::request);
         try {
             start();
@@ -104,14 +104,14 @@ final class Daemon {
             throw e;
         }
         serviceManager.ready();
-        LOG.info("skepd {} is ready", Version.CURRENT.version());
+        LOG.info("skepd {} is ready", BuildVersion.CURRENT.version());
         whenReady.run();
         awaitStop();
         return stop();
     }
 
     /** Ends the daemon as a signal does. */
-    void end() {
+    void requestStop() {
         stop.raise();
     }
 
@@ -119,44 +119,47 @@ final class Daemon {
         atStart.file().ifPresent(file -> LOG.info("config: loaded {}", file));
         conditions.listen(Daemon::logConditions);
 
-        DataFolder dataFolder = keep("data-root", DataFolder.open(configuration.dataRoot()));
+        DataDirectory dataFolder = register("data-root", DataDirectory.open(configuration.dataRoot()));
         try {
             new FeatureLevelFile(configuration.dataRoot()).requireSupported();
         } catch (IOException e) {
             throw new StartException("failed to use data-root " + configuration.dataRoot() + ": " + e.getMessage(), e);
         }
-        repeat(DiskWatch.PERIOD, new DiskWatch(configuration.dataRoot(), conditions)::check);
-        DataFolder.create(configuration.execRoot(), "rwx--x--x", "exec-root");
-        keep("pidfile", PidFile.write(configuration.pidFile()));
+        schedule(DiskSpaceMonitor.PERIOD, new DiskSpaceMonitor(configuration.dataRoot(), conditions)::check);
+        DataDirectory.create(configuration.execRoot(), "rwx--x--x", "exec-root");
+        register("pidfile", PidFile.write(configuration.pidFile()));
 
         TrustedClock clock =
-                keep("clock", new TrustedClock(configuration.dataRoot().resolve("clock"), conditions));
-        repeat(CLOCK_CHECK, clock::check);
+                register("clock", new TrustedClock(configuration.dataRoot().resolve("clock"), conditions));
+        schedule(CLOCK_CHECK, clock::check);
 
         ServerCertificates serverCertificates = null;
         if (configuration.tls().mode() != TlsMode.OFF) {
             serverCertificates = ServerCertificates.open(configuration.tls(), clock);
             certificates = serverCertificates;
-            repeat(CERTIFICATE_CHECK, serverCertificates::check);
-            repeat(EXPIRY_CHECK, serverCertificates::logExpiry);
+            schedule(CERTIFICATE_CHECK, serverCertificates::check);
+            schedule(EXPIRY_CHECK, serverCertificates::logExpiry);
         }
 
         Engine engine = engine();
-        Listeners listeners = keep("listeners", new Listeners(configuration, serviceManager, serverCertificates));
+        ApiListeners listeners =
+                register("listeners", new ApiListeners(configuration, serviceManager, serverCertificates));
         NodeRunner node = new NodeRunner(nodeSettings(engine, clock));
         ApiServer server =
-                keep("API server", new ApiServer(engineInfo(dataFolder.engineId()), node, engine, auditCopy()));
+                register("API server", new ApiServer(engineInfo(dataFolder.engineId()), node, engine, auditCopy()));
         // Closed before the API server, so that requests are still served during the leadership transfer.
-        keep("node", node);
+        register("node", node);
         node.start();
         if (configuration.metricsAddress().isPresent()) {
-            keep("metrics", Metrics.serve(configuration.metricsAddress().get(), Version.CURRENT, node));
+            register(
+                    "metrics",
+                    MetricsServer.serve(configuration.metricsAddress().get(), BuildVersion.CURRENT, node));
         }
         listeners.open(server);
-        IdleHeap heap = IdleHeap.ofThisProcess();
-        repeat(IdleHeap.PERIOD, () -> {
+        HeapTrimmer heap = HeapTrimmer.ofThisProcess();
+        schedule(HeapTrimmer.PERIOD, () -> {
             if (mayPause(node.cluster())) {
-                heap.look();
+                heap.trimIfIdle();
             }
         });
         Signals.handle("HUP", () -> housekeeping.execute(this::reload));
@@ -165,14 +168,14 @@ final class Daemon {
     /** On the manager of a large cluster, a full collection would pause long enough to trigger an election. */
     private static boolean mayPause(@Nullable ClusterAccess cluster) {
         return cluster == null
-                || (cluster.local().tasks().size() <= PAUSE_TASKS_MAX
-                        && cluster.local().nodes().size() <= PAUSE_NODES_MAX);
+                || (cluster.localState().tasks().size() <= PAUSE_TASKS_MAX
+                        && cluster.localState().nodes().size() <= PAUSE_NODES_MAX);
     }
 
     /** Begins to start the engine; without one this node is a manager only. */
     private @Nullable Engine engine() throws StartException {
         Configuration.Engine wanted = configuration.engine();
-        if (!wanted.wanted()) {
+        if (!wanted.enabled()) {
             withoutExecutor = WITHOUT_EXECUTOR + "\"engine\" is set to \"none\"";
             LOG.info("engine: disabled by the configuration; this node runs no containers");
             return null;
@@ -189,7 +192,7 @@ final class Daemon {
                 wanted.containers(),
                 wanted.buildCacheBytes());
         try {
-            return keep("engine", new Engine(settings, conditions));
+            return register("engine", new Engine(settings, conditions));
         } catch (EngineException | IOException e) {
             withoutExecutor = WITHOUT_EXECUTOR + String.valueOf(e.getMessage()).replaceAll("[^ -~]", "?");
             LOG.warn("engine: failed to start, so this node runs no containers: {}", e.getMessage());
@@ -197,13 +200,13 @@ final class Daemon {
         }
     }
 
-    private EngineExecutor tasksOn(Engine engine) {
+    private EngineExecutor createExecutor(Engine engine) {
         Platform platform = HostDescription.platform();
-        EngineExecutor made = keep(
+        EngineExecutor made = register(
                 "tasks",
                 new EngineExecutor(
                         engine,
-                        () -> new TaskNode(Machine.hostname(), platform.getArchitecture(), platform.getOs()),
+                        () -> new TaskNode(HostMachine.hostname(), platform.getArchitecture(), platform.getOs()),
                         configuration.execRoot().resolve("tasks")));
         executor = made;
         return made;
@@ -213,49 +216,49 @@ final class Daemon {
         Configuration.Swarm swarm = configuration.swarm();
         return new NodeSettings(
                 configuration.dataRoot(),
-                Version.CURRENT.version(),
+                BuildVersion.CURRENT.version(),
                 () -> configuration.labels(),
                 configuration.nodeGenericResources(),
-                engine == null ? null : tasksOn(engine),
+                engine == null ? null : createExecutor(engine),
                 withoutExecutor,
                 swarm.defaultAdvertiseAddress(),
                 swarm.advertiseAddress(),
                 swarm.managers().stream().map(Configuration.Endpoint::toString).toList(),
                 lanNames(),
-                new ContainerCalls(engine),
+                new NodeCallHandler(engine),
                 swarm.dockerDataRoot(),
                 conditions,
                 clock);
     }
 
-    private @Nullable LanNames lanNames() {
+    private @Nullable LanDnsService lanNames() {
         Configuration.Lan lan = configuration.lan();
         if (lan.domain().isEmpty()) {
             return null;
         }
-        LanNames names = keep(
+        LanDnsService names = register(
                 "LAN DNS",
-                new LanNames(
+                new LanDnsService(
                         lan.domain(),
                         lan.clients(),
                         configuration.engine().networks().dns()));
-        repeat(LAN_CHECK, names::look);
+        schedule(LAN_CHECK, names::refreshAddresses);
         return names;
     }
 
-    private AuditLog.Copy auditCopy() {
+    private AuditLog.Forwarder auditCopy() {
         String address = configuration.auditSyslog();
         return address.isEmpty()
                 ? (_, _) -> {}
-                : keep("audit syslog", new SyslogForwarder(address, Machine.hostname(), "skep-audit"))::send;
+                : register("audit syslog", new SyslogForwarder(address, HostMachine.hostname(), "skep-audit"))::send;
     }
 
     private EngineInfo engineInfo(String engineId) {
         return new EngineInfo(
                 engineId,
-                Machine.hostname(),
-                Version.CURRENT.version(),
-                Version.CURRENT.commit(),
+                HostMachine.hostname(),
+                BuildVersion.CURRENT.version(),
+                BuildVersion.CURRENT.commit(),
                 "",
                 configuration.dataRoot(),
                 this::labels,
@@ -282,15 +285,15 @@ final class Daemon {
                 LOG.info("node condition {} cleared: {}", condition.type().id(), condition.message()));
     }
 
-    private <T extends AutoCloseable> T keep(String name, T resource) {
-        parts.push(new Part(name, resource));
+    private <T extends AutoCloseable> T register(String name, T resource) {
+        components.push(new Component(name, resource));
         return resource;
     }
 
-    private void repeat(Duration period, Runnable chore) {
+    private void schedule(Duration period, Runnable task) {
         Runnable guarded = () -> {
             try {
-                chore.run();
+                task.run();
             } catch (RuntimeException e) {
                 LOG.error("background task failed; retrying in {}", period, e);
             }
@@ -309,8 +312,8 @@ final class Daemon {
                 LOG.warn("config: changes to {} take effect after a restart", String.join(", ", later));
             }
             LOG.info("configuration reloaded");
-        } catch (ConfigurationException mistake) {
-            LOG.warn("failed to reload configuration, keeping the current one: {}", mistake.getMessage());
+        } catch (ConfigurationException error) {
+            LOG.warn("failed to reload configuration, keeping the current one: {}", error.getMessage());
         }
         ServerCertificates current = certificates;
         if (current != null) {
@@ -332,7 +335,7 @@ final class Daemon {
         if (executor != null) {
             hostShutdown.stopContainersIfNeeded(executor);
         }
-        StopSignal.End end = stop.run(this::close, configuration.shutdownTimeout());
+        StopSignal.Outcome end = stop.run(this::close, configuration.shutdownTimeout());
         return switch (end) {
             case CLEAN -> {
                 LOG.info("stopped");
@@ -351,8 +354,8 @@ final class Daemon {
 
     private void close() {
         housekeeping.shutdownNow();
-        while (!parts.isEmpty()) {
-            Part part = parts.pop();
+        while (!components.isEmpty()) {
+            Component part = components.pop();
             try {
                 part.resource().close();
             } catch (Exception e) {

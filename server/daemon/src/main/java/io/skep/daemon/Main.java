@@ -1,12 +1,12 @@
 package io.skep.daemon;
 
 import io.skep.api.ApiServer;
-import io.skep.daemon.config.Arguments;
 import io.skep.daemon.config.Configuration;
 import io.skep.daemon.config.Configuration.TlsMode;
 import io.skep.daemon.config.ConfigurationException;
+import io.skep.daemon.config.DaemonArguments;
+import io.skep.daemon.config.HostEnvironment;
 import io.skep.daemon.config.LoadedConfiguration;
-import io.skep.daemon.config.Surroundings;
 import java.time.InstantSource;
 import java.util.List;
 
@@ -25,20 +25,20 @@ public final class Main {
 
     private static int run(List<String> words) {
         try {
-            Arguments arguments = Arguments.parse(words);
+            DaemonArguments arguments = DaemonArguments.parse(words);
             if (arguments.help()) {
-                System.out.print(Arguments.usage());
+                System.out.print(DaemonArguments.usage());
                 return SUCCESS;
             }
             if (arguments.version()) {
-                System.out.println(Version.CURRENT.sentence());
+                System.out.println(BuildVersion.CURRENT.displayText());
                 return SUCCESS;
             }
-            ApiServer.prepare();
+            ApiServer.preloadTransport();
             ServiceManager serviceManager =
                     ServiceManager.of(System.getenv(), ProcessHandle.current().pid());
-            Surroundings surroundings =
-                    Surroundings.ofThisProcess(!serviceManager.sockets().isEmpty());
+            HostEnvironment surroundings =
+                    HostEnvironment.ofThisProcess(!serviceManager.sockets().isEmpty());
             LoadedConfiguration loaded = LoadedConfiguration.load(arguments, surroundings);
             if (arguments.validate()) {
                 return validate(loaded);
@@ -56,7 +56,10 @@ public final class Main {
 
     /** Makes a daemon that reads its configuration anew, from the same places, when it is told to. */
     static Daemon daemon(
-            LoadedConfiguration loaded, Arguments arguments, Surroundings surroundings, ServiceManager serviceManager) {
+            LoadedConfiguration loaded,
+            DaemonArguments arguments,
+            HostEnvironment surroundings,
+            ServiceManager serviceManager) {
         return new Daemon(loaded, () -> LoadedConfiguration.load(arguments, surroundings), serviceManager);
     }
 

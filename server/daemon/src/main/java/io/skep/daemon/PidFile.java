@@ -36,7 +36,7 @@ final class PidFile implements AutoCloseable {
             Files.writeString(path, Long.toString(ProcessHandle.current().pid()));
             return new PidFile(path);
         } catch (IOException e) {
-            throw new StartException("failed to write pidfile " + path + ": " + DataFolder.reason(e), e);
+            throw new StartException("failed to write pidfile " + path + ": " + DataDirectory.reason(e), e);
         }
     }
 

@@ -67,16 +67,16 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
     }
 
     void ready() {
-        tell("READY=1");
+        sendNotification("READY=1");
     }
 
     void stopping() {
-        tell("STOPPING=1");
+        sendNotification("STOPPING=1");
     }
 
     /** Asks for this much more time to stop, counted from now. */
     void extendTimeout(Duration more) {
-        tell("EXTEND_TIMEOUT_USEC=" + TimeUnit.MICROSECONDS.convert(more));
+        sendNotification("EXTEND_TIMEOUT_USEC=" + TimeUnit.MICROSECONDS.convert(more));
     }
 
     /** Returns whether systemd is shutting the host down, as opposed to stopping or restarting this service. */
@@ -106,7 +106,7 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
         }
     }
 
-    private void tell(String state) {
+    private void sendNotification(String state) {
         if (notifySocket.isEmpty()) {
             return;
         }

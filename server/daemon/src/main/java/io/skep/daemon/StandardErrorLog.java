@@ -78,26 +78,26 @@ public final class StandardErrorLog implements LoggingProvider {
     }
 
     @Override
-    public boolean isEnabled(int depth, @Nullable String tag, Level asked) {
-        return isEnabled(asked);
+    public boolean isEnabled(int depth, @Nullable String tag, Level messageLevel) {
+        return isEnabled(messageLevel);
     }
 
     @Override
-    public boolean isEnabled(@Nullable String loggerClassName, @Nullable String tag, Level asked) {
-        return isEnabled(asked);
+    public boolean isEnabled(@Nullable String loggerClassName, @Nullable String tag, Level messageLevel) {
+        return isEnabled(messageLevel);
     }
 
     @Override
     public void log(
             int depth,
             @Nullable String tag,
-            Level asked,
+            Level messageLevel,
             @Nullable Throwable exception,
             @Nullable MessageFormatter formatter,
             @Nullable Object message,
             @Nullable Object @Nullable ... arguments) {
-        if (isEnabled(asked)) {
-            write(asked, text(formatter, message, arguments), exception);
+        if (isEnabled(messageLevel)) {
+            write(messageLevel, text(formatter, message, arguments), exception);
         }
     }
 
@@ -105,23 +105,23 @@ public final class StandardErrorLog implements LoggingProvider {
     public void log(
             @Nullable String loggerClassName,
             @Nullable String tag,
-            Level asked,
+            Level messageLevel,
             @Nullable Throwable exception,
             @Nullable MessageFormatter formatter,
             @Nullable Object message,
             @Nullable Object @Nullable ... arguments) {
-        log(0, tag, asked, exception, formatter, message, arguments);
+        log(0, tag, messageLevel, exception, formatter, message, arguments);
     }
 
     @Override
     public void shutdown() {}
 
-    private static boolean isEnabled(Level asked) {
+    private static boolean isEnabled(Level messageLevel) {
         Level current = level;
-        if (asked.compareTo(current) < 0) {
+        if (messageLevel.compareTo(current) < 0) {
             return false;
         }
-        return asked.compareTo(Level.DEBUG) > 0 || current == Level.TRACE || callerIsOurs();
+        return messageLevel.compareTo(Level.DEBUG) > 0 || current == Level.TRACE || callerIsOurs();
     }
 
     /** Finds out who logs; asked only while debugging. */
@@ -141,13 +141,13 @@ public final class StandardErrorLog implements LoggingProvider {
         return formatter == null || arguments == null ? text : formatter.format(text, arguments);
     }
 
-    private static void write(Level asked, String message, @Nullable Throwable exception) {
+    private static void write(Level messageLevel, String message, @Nullable Throwable exception) {
         String line = format == LogFormat.JSON
-                ? json(Instant.now(), asked, message, exception)
-                : plain(Instant.now(), asked, message, exception);
+                ? json(Instant.now(), messageLevel, message, exception)
+                : plain(Instant.now(), messageLevel, message, exception);
         synchronized (STANDARD_ERROR) {
             try {
-                STANDARD_ERROR.write(JournalPriority.mark(asked, line).getBytes(StandardCharsets.UTF_8));
+                STANDARD_ERROR.write(JournalPriority.mark(messageLevel, line).getBytes(StandardCharsets.UTF_8));
             } catch (IOException _) {
                 // Nobody reads the log any more, and there is no other place to say so.
                 level = Level.OFF;
@@ -155,29 +155,29 @@ public final class StandardErrorLog implements LoggingProvider {
         }
     }
 
-    static String plain(Instant time, Level asked, String message, @Nullable Throwable exception) {
+    static String plain(Instant time, Level messageLevel, String message, @Nullable Throwable exception) {
         StringBuilder line = new StringBuilder("time=\"").append(TIME.format(time));
-        line.append("\" level=").append(name(asked)).append(" msg=");
+        line.append("\" level=").append(name(messageLevel)).append(" msg=");
         quote(line, message);
         if (exception != null) {
             line.append(" error=");
             quote(line, causes(exception));
         }
         line.append('\n');
-        if (exception != null && wantsTrace(asked)) {
+        if (exception != null && wantsTrace(messageLevel)) {
             // Indented, so that a newline in an exception's message cannot start a log entry.
             line.append(ControlCharacters.escapeLines(trace(exception)).indent(2));
         }
         return line.toString();
     }
 
-    static String json(Instant time, Level asked, String message, @Nullable Throwable exception) {
+    static String json(Instant time, Level messageLevel, String message, @Nullable Throwable exception) {
         StringBuilder line =
-                new StringBuilder("{\"level\":\"").append(name(asked)).append("\",\"msg\":");
+                new StringBuilder("{\"level\":\"").append(name(messageLevel)).append("\",\"msg\":");
         quote(line, message);
         if (exception != null) {
             line.append(",\"error\":");
-            quote(line, wantsTrace(asked) ? trace(exception) : causes(exception));
+            quote(line, wantsTrace(messageLevel) ? trace(exception) : causes(exception));
         }
         return line.append(",\"time\":\"")
                 .append(TIME.format(time))
@@ -185,13 +185,13 @@ public final class StandardErrorLog implements LoggingProvider {
                 .toString();
     }
 
-    private static boolean wantsTrace(Level asked) {
-        return asked == Level.ERROR || level.compareTo(Level.INFO) < 0;
+    private static boolean wantsTrace(Level messageLevel) {
+        return messageLevel == Level.ERROR || level.compareTo(Level.INFO) < 0;
     }
 
     /** Names levels as dockerd's log does. */
-    private static String name(Level asked) {
-        return switch (asked) {
+    private static String name(Level messageLevel) {
+        return switch (messageLevel) {
             case TRACE -> "trace";
             case DEBUG -> "debug";
             case INFO -> "info";

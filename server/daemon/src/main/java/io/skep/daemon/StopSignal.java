@@ -7,28 +7,28 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** Tracks shutdown signals: the first starts a graceful shutdown, the second forces the exit. */
 final class StopSignal {
-    private final CountDownLatch asked = new CountDownLatch(1);
+    private final CountDownLatch requested = new CountDownLatch(1);
     private final AtomicReference<Thread> stopper = new AtomicReference<>();
-    private volatile boolean insisted;
+    private volatile boolean forced;
 
     /** Takes a signal. */
     void raise() {
-        if (asked.getCount() == 0) {
-            insisted = true;
+        if (requested.getCount() == 0) {
+            forced = true;
             Thread waiting = stopper.get();
             if (waiting != null) {
                 waiting.interrupt();
             }
         }
-        asked.countDown();
+        requested.countDown();
     }
 
     void await() throws InterruptedException {
-        asked.await();
+        requested.await();
     }
 
     /** The outcome of a shutdown. */
-    enum End {
+    enum Outcome {
         CLEAN,
         TIMEOUT,
         INSISTED
@@ -39,18 +39,18 @@ final class StopSignal {
      *
      * @param limit none waits for ever
      */
-    End run(Runnable cleanEnd, Optional<Duration> limit) {
+    Outcome run(Runnable cleanEnd, Optional<Duration> limit) {
         Thread worker = Thread.ofPlatform().daemon().name("stop").unstarted(cleanEnd);
         stopper.set(Thread.currentThread());
         try {
-            if (insisted) {
-                return End.INSISTED;
+            if (forced) {
+                return Outcome.INSISTED;
             }
             worker.start();
             long millis = limit.map(Duration::toMillis).orElse(Long.MAX_VALUE);
-            return worker.join(Duration.ofMillis(millis)) ? End.CLEAN : End.TIMEOUT;
+            return worker.join(Duration.ofMillis(millis)) ? Outcome.CLEAN : Outcome.TIMEOUT;
         } catch (InterruptedException _) {
-            return End.INSISTED;
+            return Outcome.INSISTED;
         } finally {
             stopper.set(null);
         }

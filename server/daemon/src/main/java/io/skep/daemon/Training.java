@@ -1,10 +1,10 @@
 package io.skep.daemon;
 
 import io.skep.api.ApiServer;
-import io.skep.daemon.config.Arguments;
 import io.skep.daemon.config.ConfigurationException;
+import io.skep.daemon.config.DaemonArguments;
+import io.skep.daemon.config.HostEnvironment;
 import io.skep.daemon.config.LoadedConfiguration;
-import io.skep.daemon.config.Surroundings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -70,53 +70,53 @@ final class Training {
             port = free.getLocalPort();
         }
         String address = "\"127.0.0.1:" + port + "\"";
-        int first = training.live(() -> {
-            training.ask(
+        int first = training.runDaemon(() -> {
+            training.request(
                     "POST", "/swarm/init", "{\"ListenAddr\": " + address + ", \"AdvertiseAddr\": " + address + "}");
-            training.ask("POST", "/services/create", SERVICE);
+            training.request("POST", "/services/create", SERVICE);
             training.readAll();
             training.runContainer(arguments[1]);
         });
-        int second = training.live(training::readAll);
+        int second = training.runDaemon(training::readAll);
         System.exit(Math.max(first, second));
     }
 
-    private int live(Runnable work) throws IOException, ConfigurationException, StartException {
-        ApiServer.prepare();
+    private int runDaemon(Runnable work) throws IOException, ConfigurationException, StartException {
+        ApiServer.preloadTransport();
         Path configurationFile = Files.writeString(folder.resolve("daemon.json"), "{}");
-        Arguments parsed = Arguments.parse(List.of(
+        DaemonArguments parsed = DaemonArguments.parse(List.of(
                 "--config-file=" + configurationFile,
                 "--host=unix://" + socket,
                 "--engine=" + ("root".equals(System.getProperty("user.name")) ? "containerd" : "none"),
                 "--data-root=" + folder.resolve("data"),
                 "--exec-root=" + folder.resolve("exec"),
                 "--pidfile=" + folder.resolve("pid")));
-        Surroundings surroundings = new Surroundings(Map.of(), false, folder, false);
+        HostEnvironment surroundings = new HostEnvironment(Map.of(), false, folder, false);
         LoadedConfiguration loaded = LoadedConfiguration.load(parsed, surroundings);
         StandardErrorLog.configure(loaded.configuration().log());
         // By the way of the program itself, so that the cache has its class too.
         Daemon daemon = Main.daemon(loaded, parsed, surroundings, ServiceManager.of(Map.of(), 0));
         return daemon.run(() -> {
             work.run();
-            daemon.end();
+            daemon.requestStop();
         });
     }
 
     private void readAll() {
-        READS.forEach(path -> ask("GET", path, ""));
+        READS.forEach(path -> request("GET", path, ""));
     }
 
     private void runContainer(String network) {
         if (!Files.isExecutable(BUSYBOX)) {
             return;
         }
-        ask("POST", "/images/create?fromSrc=-&repo=trained", "application/x-tar", archive());
-        ask("POST", "/containers/create?name=trained", CONTAINER + network + "\"}}");
-        ask("POST", "/containers/trained/start", "");
-        ask("POST", "/containers/trained/wait", "");
-        ask("GET", "/containers/trained/logs?stdout=1", "");
-        ask("GET", "/containers/trained/json", "");
-        ask("DELETE", "/containers/trained?force=1", "");
+        request("POST", "/images/create?fromSrc=-&repo=trained", "application/x-tar", archive());
+        request("POST", "/containers/create?name=trained", CONTAINER + network + "\"}}");
+        request("POST", "/containers/trained/start", "");
+        request("POST", "/containers/trained/wait", "");
+        request("GET", "/containers/trained/logs?stdout=1", "");
+        request("GET", "/containers/trained/json", "");
+        request("DELETE", "/containers/trained?force=1", "");
     }
 
     private static byte[] archive() {
@@ -130,11 +130,11 @@ final class Training {
         }
     }
 
-    private void ask(String method, String path, String body) {
-        ask(method, path, "application/json", body.getBytes(StandardCharsets.US_ASCII));
+    private void request(String method, String path, String body) {
+        request(method, path, "application/json", body.getBytes(StandardCharsets.US_ASCII));
     }
 
-    private void ask(String method, String path, String type, byte[] body) {
+    private void request(String method, String path, String type, byte[] body) {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
             String request = method + " " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
                     + "Content-Type: " + type + "\r\nContent-Length: " + body.length + "\r\n\r\n";

@@ -17,7 +17,7 @@ class JournalPriorityTest {
     @Test
     void aRedirectedStreamIsNotTheJournal(@TempDir Path folder) throws Exception {
         Path journal = Files.createFile(folder.resolve("journal"));
-        String variable = Program.run("stat", "--format=%d:%i", journal.toString())
+        String variable = TestProcess.run("stat", "--format=%d:%i", journal.toString())
                 .output()
                 .strip();
         assertThat(JournalPriority.isJournal(variable, journal)).isTrue();

@@ -17,7 +17,7 @@ class RuntimeScriptsTest {
         for (int start = 0; start < 2; start++) {
             Map<String, String> paths = RuntimeScripts.write(written, folder.resolve("runtimes"));
             assertThat(paths).containsEntry("runc", "runc").containsOnlyKeys("runc", "loud");
-            assertThat(Program.run(paths.getOrDefault("loud", ""), "create", "a b")
+            assertThat(TestProcess.run(paths.getOrDefault("loud", ""), "create", "a b")
                             .output()
                             .strip())
                     .isEqualTo("--debug --log=/l create a b");

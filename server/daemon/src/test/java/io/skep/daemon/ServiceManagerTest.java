@@ -29,7 +29,7 @@ class ServiceManagerTest {
     private Path folder;
 
     @Test
-    void itIsToldWhenTheDaemonIsReadyAndWhenItStops() throws Exception {
+    void notifiesReadyAndStopping() throws Exception {
         Path socket = folder.resolve("notify");
         BlockingQueue<String> states = new LinkedBlockingQueue<>();
         try (EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory())) {
@@ -55,7 +55,7 @@ class ServiceManagerTest {
     }
 
     @Test
-    void aServiceManagerThatIsGoneDoesNotMatter() {
+    void toleratesMissingServiceManager() {
         ServiceManager.of(Map.of("NOTIFY_SOCKET", folder.resolve("gone").toString()), 1)
                 .ready();
         assertThatThrownBy(

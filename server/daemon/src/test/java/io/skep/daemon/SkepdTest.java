@@ -36,10 +36,10 @@ class SkepdTest {
     @TempDir
     Path folder;
 
-    private final List<Program> programs = new ArrayList<>();
+    private final List<TestProcess> programs = new ArrayList<>();
 
     @BeforeAll
-    static void makeCertificates() throws Exception {
+    static void createCertificates() throws Exception {
         ours = new TestCertificates(certificates.resolve("ours"));
         foreign = new TestCertificates(certificates.resolve("foreign"));
         ours.server("server", 2);
@@ -47,18 +47,18 @@ class SkepdTest {
     }
 
     @AfterEach
-    void endPrograms() throws InterruptedException {
-        for (Program program : programs) {
+    void stopProcesses() throws InterruptedException {
+        for (TestProcess program : programs) {
             program.close();
         }
     }
 
     @Test
-    void itServesTheUnixSocketAndLeavesNothingBehindAfterSigterm() throws Exception {
-        Program skepd = ready(start(host(socket())));
+    void servesUnixSocketAndCleansUpOnSigterm() throws Exception {
+        TestProcess skepd = ready(start(host(socket())));
 
         assertThat(docker(socket(), "version", "--format", "{{.Server.Version}}"))
-                .isEqualTo(Version.CURRENT.version());
+                .isEqualTo(BuildVersion.CURRENT.version());
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socketPath())))
                 .isEqualTo("rw-rw----");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve("data"))))
@@ -77,7 +77,7 @@ class SkepdTest {
 
     /** The machine that is called has no docker command but the one of packaging. */
     @Test
-    void othersReachItOverSsh() throws Exception {
+    void isReachableOverSsh() throws Exception {
         ready(start(host(socket())));
         Path ssh = folder.resolve("ssh");
         Files.writeString(ssh, """
@@ -88,7 +88,7 @@ class SkepdTest {
                 """.formatted(Path.of("../../packaging").toRealPath()));
         Files.setPosixFilePermissions(ssh, PosixFilePermissions.fromString("rwx------"));
 
-        Program docker = started(List.of(
+        TestProcess docker = started(List.of(
                 "env",
                 "PATH=" + folder + ":" + System.getenv("PATH"),
                 "docker",
@@ -97,12 +97,12 @@ class SkepdTest {
                 "--format={{.Server.Version}}"));
 
         assertThat(docker.exitCode()).as(docker.output()).isZero();
-        assertThat(docker.output().strip()).isEqualTo(Version.CURRENT.version());
+        assertThat(docker.output().strip()).isEqualTo(BuildVersion.CURRENT.version());
     }
 
     @Test
     void theEngineKeepsItsId() throws Exception {
-        Program first = ready(start(host(socket())));
+        TestProcess first = ready(start(host(socket())));
         String id = docker(socket(), "info", "--format", "{{.ID}}");
         first.signal("INT");
         assertThat(first.exitCode()).isZero();
@@ -114,9 +114,9 @@ class SkepdTest {
     }
 
     @Test
-    void onlyClientsWithACertificateOfOursAreLetIn() throws Exception {
+    void acceptsOnlyClientsOfTrustedCa() throws Exception {
         int port = freePort();
-        Program skepd = ready(start(
+        TestProcess skepd = ready(start(
                 "-H=tcp://127.0.0.1:" + port,
                 "--tlsverify",
                 tls("tlscacert", "ca.pem"),
@@ -134,13 +134,13 @@ class SkepdTest {
         refused(skepd, port, ours.server("not-a-client", 2), "not valid for client authentication");
     }
 
-    private void refused(Program skepd, int port, Path client, String reason) throws Exception {
-        Program docker = dockerTls(port, client);
+    private void refused(TestProcess skepd, int port, Path client, String reason) throws Exception {
+        TestProcess docker = dockerTls(port, client);
         assertThat(docker.exitCode()).isNotZero();
         assertThat(skepd.await(reason)).contains("level=warning").containsPattern("127\\.0\\.0\\.1:\\d+");
     }
 
-    private Program dockerTls(int port, Path client) throws Exception {
+    private TestProcess dockerTls(int port, Path client) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 "docker",
                 "-H",
@@ -159,12 +159,12 @@ class SkepdTest {
             command.addAll(List.of("--tlscert=", "--tlskey="));
         }
         command.addAll(List.of("version", "--format", "{{.Server.Version}}"));
-        return Program.run(command);
+        return TestProcess.run(command);
     }
 
     @Test
-    void plainTcpBeyondThisMachineIsRefusedUnlessAskedForByName() throws Exception {
-        Program refused = start("-H=tcp://0.0.0.0:" + freePort());
+    void rejectsNonLoopbackPlainTcpUnlessAllowed() throws Exception {
+        TestProcess refused = start("-H=tcp://0.0.0.0:" + freePort());
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.lines())
                 .singleElement()
@@ -173,25 +173,25 @@ class SkepdTest {
                 .endsWith("--insecure-plain-tcp");
 
         int port = freePort();
-        Program skepd = ready(start("-H=tcp://0.0.0.0:" + port, "--insecure-plain-tcp"));
+        TestProcess skepd = ready(start("-H=tcp://0.0.0.0:" + port, "--insecure-plain-tcp"));
         assertThat(skepd.await("insecure-plain-tcp")).contains("level=warning").contains("tcp://0.0.0.0:" + port);
         assertThat(docker("tcp://127.0.0.1:" + port, "version", "--format", "{{.Server.Version}}"))
-                .isEqualTo(Version.CURRENT.version());
+                .isEqualTo(BuildVersion.CURRENT.version());
     }
 
     @Test
-    void newCertificatesServeNewConnectionsAndOldConnectionsGoOn() throws Exception {
+    void reloadsCertificatesWithoutClosingConnections() throws Exception {
         TestCertificates authority = new TestCertificates(folder.resolve("authority"));
         Path server = authority.server("server", 2);
         Path client = authority.client("client", 2);
         int port = freePort();
-        Program skepd = ready(start(
+        TestProcess skepd = ready(start(
                 "-H=tcp://127.0.0.1:" + port,
                 "--tlsverify",
                 "--tlscacert=" + server.resolve("ca.pem"),
                 "--tlscert=" + server.resolve("cert.pem"),
                 "--tlskey=" + server.resolve("key.pem")));
-        Program events = started(
+        TestProcess events = started(
                 "docker",
                 "-H=tcp://localhost:" + port,
                 "--tlsverify",
@@ -231,9 +231,9 @@ class SkepdTest {
     }
 
     @Test
-    void sighupTakesOverLabelsAndLeavesTheRest() throws Exception {
+    void sighupReloadsOnlyReloadableKeys() throws Exception {
         Path file = Files.writeString(folder.resolve("daemon.json"), "{\"labels\": [\"zone=a\"]}");
-        Program skepd = ready(start(host(socket()), "--config-file=" + file));
+        TestProcess skepd = ready(start(host(socket()), "--config-file=" + file));
         assertThat(docker(socket(), "info", "--format", "{{.Labels}} {{.Debug}}"))
                 .isEqualTo("[zone=a] false");
 
@@ -254,16 +254,16 @@ class SkepdTest {
 
     /** The example that the configuration was made for: dockerd refuses it when the unit also says fd://. */
     @Test
-    void hostsOfFileAndFlagsAndSystemdAddUp() throws Exception {
+    void mergesHostsFromFileFlagsAndSystemd() throws Exception {
         int port = freePort();
         Path server = certificates.resolve("ours/server");
         Path file = Files.writeString(folder.resolve("daemon.json"), """
                 {"hosts":["tcp://0.0.0.0:%d","fd://"],"tlsverify":true,"tlscacert":"%s","tlskey":"%s","tlscert":"%s"}
                 """.formatted(
                         port, server.resolve("ca.pem"), server.resolve("key.pem"), server.resolve("cert.pem")));
-        Program skepd = activated(socketPath(), "-H=fd://", "-H=tcp://0.0.0.0:" + port, "--config-file=" + file);
+        TestProcess skepd = activated(socketPath(), "-H=fd://", "-H=tcp://0.0.0.0:" + port, "--config-file=" + file);
         assertThat(docker(socket(), "version", "--format", "{{.Server.Version}}"))
-                .isEqualTo(Version.CURRENT.version());
+                .isEqualTo(BuildVersion.CURRENT.version());
         assertThat(dockerTls(port, certificates.resolve("ours/client")).exitCode())
                 .isZero();
         assertThat(skepd.lines())
@@ -279,21 +279,21 @@ class SkepdTest {
     void withoutHostsTheInheritedSocketsAreServed() throws Exception {
         activated(socketPath());
         assertThat(docker(socket(), "version", "--format", "{{.Server.Version}}"))
-                .isEqualTo(Version.CURRENT.version());
+                .isEqualTo(BuildVersion.CURRENT.version());
     }
 
     @Test
     void inheritedSocketsAreChosenByNameOrNumber() throws Exception {
-        Program wrong = activated(socketPath(), "-H=fd://other");
+        TestProcess wrong = activated(socketPath(), "-H=fd://other");
         touch(socketPath());
         assertThat(wrong.exitCode()).isEqualTo(1);
         assertThat(wrong.output()).contains("skepd: fd://other: no such socket among those passed by systemd");
     }
 
     @Test
-    void aPlainTcpSocketOfSystemdIsGuardedToo() throws Exception {
+    void rejectsInsecureInheritedTcpSocket() throws Exception {
         int port = freePort();
-        Program refused = started(activation("0.0.0.0:" + port));
+        TestProcess refused = started(activation("0.0.0.0:" + port));
         refused.await("Listening on");
         touch(port);
         assertThat(refused.exitCode()).isEqualTo(1);
@@ -301,8 +301,8 @@ class SkepdTest {
     }
 
     @Test
-    void inheritedSocketsThatAreNotThereAreAMistake() throws Exception {
-        Program refused = start("-H=fd://");
+    void failsWithoutInheritedSockets() throws Exception {
+        TestProcess refused = start("-H=fd://");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.lines())
                 .last()
@@ -312,9 +312,9 @@ class SkepdTest {
 
     @Test
     void twoDaemonsCannotShareADataRootNorAPidFile() throws Exception {
-        Program first = ready(start(host(socket())));
+        TestProcess first = ready(start(host(socket())));
 
-        Program second = start(host("unix://" + folder.resolve("second.sock")));
+        TestProcess second = start(host("unix://" + folder.resolve("second.sock")));
         assertThat(second.exitCode()).isEqualTo(1);
         assertThat(second.lines())
                 .last()
@@ -322,7 +322,8 @@ class SkepdTest {
                 .startsWith("skepd: data-root " + folder.resolve("data") + " is in use by another skepd (pid "
                         + first.pid() + ")");
 
-        Program third = start(host("unix://" + folder.resolve("third.sock")), "--data-root=" + folder.resolve("third"));
+        TestProcess third =
+                start(host("unix://" + folder.resolve("third.sock")), "--data-root=" + folder.resolve("third"));
         assertThat(third.exitCode()).isEqualTo(1);
         assertThat(third.lines())
                 .last()
@@ -330,7 +331,7 @@ class SkepdTest {
                 .startsWith(
                         "skepd: pidfile " + folder.resolve("pid") + " belongs to a running skepd (pid " + first.pid());
 
-        Program fourth = start(
+        TestProcess fourth = start(
                 host(socket()), "--data-root=" + folder.resolve("fourth"), "--pidfile=" + folder.resolve("fourth.pid"));
         assertThat(fourth.exitCode()).isEqualTo(1);
         assertThat(fourth.lines()).last().asString().contains("socket is in use by another process");
@@ -340,8 +341,8 @@ class SkepdTest {
     }
 
     @Test
-    void whatADeadDaemonLeftBehindIsTakenOver() throws Exception {
-        Program first = ready(start(host(socket())));
+    void replacesStaleFilesOfDeadDaemon() throws Exception {
+        TestProcess first = ready(start(host(socket())));
         first.signal("KILL");
         first.exitCode();
         assertThat(socketPath()).exists();
@@ -349,7 +350,7 @@ class SkepdTest {
         Files.writeString(
                 folder.resolve("pid"), Long.toString(ProcessHandle.current().pid()));
 
-        Program second = ready(start(host(socket())));
+        TestProcess second = ready(start(host(socket())));
         assertThat(docker(socket(), "version", "--format", "{{.Server.Version}}"))
                 .isNotEmpty();
         assertThat(folder.resolve("pid")).hasContent(Long.toString(second.pid()));
@@ -367,10 +368,10 @@ class SkepdTest {
                 "-H=tcp://127.0.0.1:1 -H=tcp://no.invalid:2376 --insecure-plain-tcp | 1 | skepd: tcp://no.invalid:2376: failed to resolve \"no.invalid\"; check the name, or use an IP address",
                 "--group=no-such-group                         | 1 | skepd: unix://FOLDER/s.sock: group 'no-such-group' not found; create it or use another group",
             })
-    void mistakesAreOneLine(String flags, int exitCode, String message) throws Exception {
+    void errorsAreOneLine(String flags, int exitCode, String message) throws Exception {
         List<String> all = new ArrayList<>(List.of(host(socket()), "--log-level=error"));
         all.addAll(List.of(flags.split(" +", -1)));
-        Program skepd = start(all.toArray(new String[0]));
+        TestProcess skepd = start(all.toArray(new String[0]));
         assertThat(skepd.exitCode()).isEqualTo(exitCode);
         assertThat(skepd.lines()).containsExactly(message.replace("FOLDER", folder.toString()));
     }
@@ -385,7 +386,7 @@ class SkepdTest {
                 tls("tlscacert", "ca.pem"),
                 tls("tlscert", "cert.pem"),
                 tls("tlskey", "key.pem")));
-        Program skepd = start(flags.toArray(new String[0]));
+        TestProcess skepd = start(flags.toArray(new String[0]));
         assertThat(skepd.exitCode()).isZero();
         assertThat(skepd.output())
                 .contains("configuration file: " + file)
@@ -393,7 +394,7 @@ class SkepdTest {
                 .contains("configuration OK");
 
         flags.add("--tlskey=/no/key.pem");
-        Program wrong = start(flags.toArray(new String[0]));
+        TestProcess wrong = start(flags.toArray(new String[0]));
         assertThat(wrong.exitCode()).isEqualTo(1);
         assertThat(wrong.output())
                 .containsPattern("tlskey +/no/key\\.pem +flag --tlskey")
@@ -403,11 +404,11 @@ class SkepdTest {
     }
 
     @Test
-    void metricsTellOfEngineAndSwarm() throws Exception {
+    void servesEngineAndSwarmMetrics() throws Exception {
         int port = freePort();
         ready(start(host(socket()), "--metrics-addr=127.0.0.1:" + port));
         assertThat(metrics(port))
-                .contains("engine_daemon_engine{commit=\"\",version=\"" + Version.CURRENT.version() + "\"} 1")
+                .contains("engine_daemon_engine{commit=\"\",version=\"" + BuildVersion.CURRENT.version() + "\"} 1")
                 .doesNotContain("swarm_manager_nodes{");
 
         docker(socket(), "swarm", "init", "--listen-addr=127.0.0.1:" + freePort(), "--advertise-addr=127.0.0.1");
@@ -426,14 +427,14 @@ class SkepdTest {
 
     @Test
     void theLogCanBeJson() throws Exception {
-        Program skepd = ready(start(host(socket()), "--log-format=json"));
+        TestProcess skepd = ready(start(host(socket()), "--log-format=json"));
         assertThat(skepd.lines())
                 .allMatch(line -> line.matches("\\{\"level\":\"\\w+\",\"msg\":\".*\",\"time\":\".*Z\"}"));
     }
 
     @Test
-    void aSecondSignalEndsItAtOnce() throws Exception {
-        Program skepd = ready(start(host(socket()), "--shutdown-timeout=-1"));
+    void secondSignalForcesExit() throws Exception {
+        TestProcess skepd = ready(start(host(socket()), "--shutdown-timeout=-1"));
         try (SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(socketPath()))) {
             // A request whose body does not come holds up the clean end.
             client.write(StandardCharsets.US_ASCII.encode(
@@ -448,7 +449,7 @@ class SkepdTest {
     }
 
     /** Starts skepd with folders of this test. */
-    private Program start(String... flags) throws IOException {
+    private TestProcess start(String... flags) throws IOException {
         Path empty = folder.resolve("empty.json");
         Files.writeString(empty, "{}");
         List<String> all = new ArrayList<>(List.of(
@@ -458,11 +459,11 @@ class SkepdTest {
                 "--engine=none",
                 "--config-file=" + empty));
         all.addAll(List.of(flags));
-        return started(Program.skepd(all.toArray(new String[0])));
+        return started(TestProcess.skepd(all.toArray(new String[0])));
     }
 
-    private Program activated(Path socket, String... flags) throws Exception {
-        Program program = started(activation(socket.toString(), flags));
+    private TestProcess activated(Path socket, String... flags) throws Exception {
+        TestProcess program = started(activation(socket.toString(), flags));
         program.await("Listening on");
         return program;
     }
@@ -477,21 +478,21 @@ class SkepdTest {
                 "--engine=none",
                 "--config-file=" + Files.writeString(folder.resolve("empty.json"), "{}")));
         all.addAll(List.of(flags));
-        command.addAll(Program.skepd(all.toArray(new String[0])));
+        command.addAll(TestProcess.skepd(all.toArray(new String[0])));
         return command;
     }
 
-    private Program started(String... command) throws IOException {
+    private TestProcess started(String... command) throws IOException {
         return started(List.of(command));
     }
 
-    private Program started(List<String> command) throws IOException {
-        Program program = Program.start(Map.of(), command);
+    private TestProcess started(List<String> command) throws IOException {
+        TestProcess program = TestProcess.start(Map.of(), command);
         programs.add(program);
         return program;
     }
 
-    private static Program ready(Program skepd) {
+    private static TestProcess ready(TestProcess skepd) {
         skepd.await("is ready");
         return skepd;
     }
@@ -507,7 +508,7 @@ class SkepdTest {
     private static String docker(String host, String... arguments) throws Exception {
         List<String> command = new ArrayList<>(List.of("docker", "-H", host));
         command.addAll(List.of(arguments));
-        Program docker = Program.run(command);
+        TestProcess docker = TestProcess.run(command);
         assertThat(docker.exitCode()).as(docker.output()).isZero();
         return docker.output();
     }

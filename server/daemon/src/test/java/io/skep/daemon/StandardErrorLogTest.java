@@ -11,7 +11,7 @@ class StandardErrorLogTest {
     private static final Instant TIME = Instant.parse("2026-11-22T17:00:00.5Z");
 
     @Test
-    void aLineHasTheFormOfDockerdsLog() {
+    void matchesDockerdLogFormat() {
         assertThat(StandardErrorLog.plain(TIME, Level.WARN, "a \"b\" \\ c", null))
                 .isEqualTo("time=\"2026-11-22T17:00:00.500000Z\" level=warning msg=\"a \\\"b\\\" \\\\ c\"\n");
         assertThat(StandardErrorLog.json(TIME, Level.INFO, "a\tb", null))
@@ -19,7 +19,7 @@ class StandardErrorLogTest {
     }
 
     @Test
-    void noMessageStartsALineOfItsOwn() {
+    void escapesNewlinesInMessages() {
         String forged = "x\ntime=\"\" level=error msg=\"forged\"\u001b[2J\u0085";
         assertThat(StandardErrorLog.plain(TIME, Level.INFO, forged, null).lines())
                 .hasSize(1);

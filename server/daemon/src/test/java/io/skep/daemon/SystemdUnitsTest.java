@@ -2,7 +2,7 @@ package io.skep.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.daemon.config.Arguments;
+import io.skep.daemon.config.DaemonArguments;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,7 +18,7 @@ class SystemdUnitsTest {
     private Path folder;
 
     @Test
-    void systemdFindsNothingWrong() throws Exception {
+    void unitsPassSystemdVerification() throws Exception {
         // The one difference to an installed Skep: there, the program is in /usr/bin.
         Path program = Path.of("../../bin/skepd").toRealPath();
         for (String unit : List.of("skepd.service", "skepd.socket")) {
@@ -32,7 +32,7 @@ class SystemdUnitsTest {
     }
 
     private void assertNothingWrong() throws Exception {
-        Program verdict = Program.run(
+        TestProcess verdict = TestProcess.run(
                 "systemd-analyze",
                 "verify",
                 folder.resolve("skepd.service").toString(),
@@ -55,7 +55,7 @@ class SystemdUnitsTest {
                 .findFirst()
                 .orElseThrow();
         assertThat(command).startsWith("/usr/bin/skepd").containsSubsequence("-H", "fd://");
-        assertThat(Arguments.parse(command.subList(1, command.size())).validate())
+        assertThat(DaemonArguments.parse(command.subList(1, command.size())).validate())
                 .isFalse();
     }
 
@@ -74,7 +74,7 @@ class SystemdUnitsTest {
     }
 
     @Test
-    void socketsMeantForAnotherProcessAreLeftAlone() {
+    void ignoresSocketsForAnotherProcess() {
         assertThat(ServiceManager.of(Map.of("LISTEN_PID", "7", "LISTEN_FDS", "2"), 8)
                         .sockets())
                 .isEmpty();

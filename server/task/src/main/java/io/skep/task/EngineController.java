@@ -1,11 +1,11 @@
 package io.skep.task;
 
-import io.skep.agent.Controller;
-import io.skep.agent.Operation;
-import io.skep.agent.TaskFailure;
+import io.skep.agent.exec.TaskController;
+import io.skep.agent.exec.TaskFailure;
+import io.skep.agent.exec.TaskOperation;
 import io.skep.common.EngineException;
-import io.skep.engine.Container;
-import io.skep.engine.Containers;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.CreateContainer;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A container is started at most once. Its exit ends the task, whichever operation follows.
  */
-final class EngineController implements Controller {
+final class EngineController implements TaskController {
     private static final Logger LOG = LoggerFactory.getLogger(EngineController.class);
     private static final Duration GRACE_DEFAULT = Duration.ofSeconds(10);
     private static final String UNHEALTHY = "dockerexec: unhealthy container";
@@ -61,11 +61,11 @@ final class EngineController implements Controller {
     /** The cancellation flag of an operation, and the semaphore that wakes it. */
     private static final class Cancellation {
         private final Semaphore wake = new Semaphore(0);
-        private volatile boolean wished;
+        private volatile boolean requested;
         private @Nullable Thread interruptible;
 
-        void wish() {
-            wished = true;
+        void cancel() {
+            requested = true;
             wake.release();
             synchronized (this) {
                 if (interruptible != null) {
@@ -91,13 +91,13 @@ final class EngineController implements Controller {
         }
 
         void check() throws TaskFailure {
-            if (wished) {
+            if (requested) {
                 throw TaskFailure.temporary("cancelled");
             }
         }
     }
 
-    private Operation operation(String name, Work work) {
+    private TaskOperation operation(String name, Work work) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         Cancellation cancellation = new Cancellation();
         Thread.ofVirtual().name("task-" + name + "-" + taskId).start(() -> {
@@ -114,36 +114,36 @@ final class EngineController implements Controller {
                 ended.completeExceptionally(e);
             }
         });
-        return Operation.of(ended, cancellation::wish);
+        return TaskOperation.of(ended, cancellation::cancel);
     }
 
     @Override
-    public Operation prepare() {
+    public TaskOperation prepare() {
         return operation("prepare", this::prepareNow);
     }
 
     @Override
-    public Operation start() {
+    public TaskOperation start() {
         return operation("start", this::startNow);
     }
 
     @Override
-    public Operation await() {
+    public TaskOperation await() {
         return operation("await", this::awaitNow);
     }
 
     @Override
-    public Operation shutdown() {
-        return operation("shutdown", cancellation -> stopNow("", grace()));
+    public TaskOperation shutdown() {
+        return operation("shutdown", cancellation -> stopNow("", gracePeriod()));
     }
 
     @Override
-    public Operation terminate() {
+    public TaskOperation terminate() {
         return operation("terminate", cancellation -> stopNow("KILL", Duration.ZERO));
     }
 
     @Override
-    public Operation remove() {
+    public TaskOperation remove() {
         return operation("remove", cancellation -> removeNow());
     }
 
@@ -224,8 +224,8 @@ final class EngineController implements Controller {
             requireMountSources(found.record().getHostConfig(), cancellation);
             cancellation.check();
             executor.files().write(task, executor.node());
-            executor.place().apply();
-            executor.networks().provide(task);
+            executor.networkConfigurer().apply();
+            executor.networks().ensure(task);
             found.start();
         }
         awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state));
@@ -236,7 +236,7 @@ final class EngineController implements Controller {
             throw TaskFailure.exited(started.getExitCode(), started.getError());
         }
         if (isUnhealthy(started)) {
-            stop(found, "", grace());
+            stop(found, "", gracePeriod());
             throw TaskFailure.exited(found.record().getState().getExitCode(), UNHEALTHY);
         }
         announce(found);
@@ -270,7 +270,7 @@ final class EngineController implements Controller {
         failIfStoppedAtShutdown(state);
         if (isRunning(state)) {
             LOG.info("stopping unhealthy task: task.id={} service.id={}", taskId, task.getServiceId());
-            stop(found, "", grace());
+            stop(found, "", gracePeriod());
             throw TaskFailure.exited(found.record().getState().getExitCode(), UNHEALTHY);
         }
         if (state.getExitCode() != 0) {
@@ -280,18 +280,18 @@ final class EngineController implements Controller {
 
     /** Waits until the state of a container is as wanted, or it is gone. */
     private void awaitChange(
-            Container found, Cancellation cancellation, java.util.function.Predicate<ContainerState> isAsWanted)
+            Container found, Cancellation cancellation, java.util.function.Predicate<ContainerState> condition)
             throws TaskFailure, InterruptedException {
         Runnable watcher = cancellation.wake::release;
         executor.watch(found.id(), watcher);
         try {
-            while (!isAsWanted.test(found.record().getState())) {
+            while (!condition.test(found.record().getState())) {
                 cancellation.check();
                 cancellation.wake.acquire();
                 cancellation.wake.drainPermits();
             }
         } finally {
-            executor.forget(found.id(), watcher);
+            executor.unwatch(found.id(), watcher);
         }
     }
 
@@ -310,17 +310,17 @@ final class EngineController implements Controller {
         return state.hasHealth() && state.getHealth().getStatus().equals("unhealthy");
     }
 
-    private void stopNow(String signal, Duration patience) throws InterruptedException {
+    private void stopNow(String signal, Duration timeout) throws InterruptedException {
         Container found = find();
         if (found != null) {
-            stop(found, signal, patience);
+            stop(found, signal, timeout);
         }
     }
 
-    private void stop(Container found, String signal, Duration patience) throws InterruptedException {
+    private void stop(Container found, String signal, Duration timeout) throws InterruptedException {
         executor.networks().withdraw(task, found);
         try {
-            found.stop(signal, patience);
+            found.stop(signal, timeout);
         } catch (EngineException e) {
             if (e.kind() != EngineException.Kind.NOT_MODIFIED && e.kind() != EngineException.Kind.NOT_FOUND) {
                 throw e;
@@ -341,7 +341,7 @@ final class EngineController implements Controller {
     /** Returns the container, which others may have removed since it was found last. */
     private @Nullable Container find() {
         Container known = container;
-        if (known == null || !executor.isThere(known)) {
+        if (known == null || !executor.exists(known)) {
             known = executor.find(taskId);
             if (known != null) {
                 container = known;
@@ -358,7 +358,7 @@ final class EngineController implements Controller {
         return found;
     }
 
-    Duration grace() {
+    Duration gracePeriod() {
         if (!task.getSpec().getContainer().hasStopGracePeriod()) {
             return GRACE_DEFAULT;
         }
@@ -379,7 +379,7 @@ final class EngineController implements Controller {
     }
 
     @Override
-    public void describe(TaskStatus.Builder status) {
+    public void populateStatus(TaskStatus.Builder status) {
         Container found = container;
         if (found == null) {
             return;

@@ -1,17 +1,17 @@
 package io.skep.task;
 
-import io.skep.agent.ClusterNetworking;
-import io.skep.agent.Controller;
-import io.skep.agent.Executor;
-import io.skep.agent.LogSink;
-import io.skep.agent.ManagerDoor;
-import io.skep.agent.NetworkPlaces;
-import io.skep.agent.NodeAddresses;
+import io.skep.agent.exec.ClusterNetworkConfig;
+import io.skep.agent.exec.NetworkAttacher;
+import io.skep.agent.exec.NodeAddresses;
+import io.skep.agent.exec.TaskController;
+import io.skep.agent.exec.TaskExecutor;
+import io.skep.agent.exec.TaskLogSink;
+import io.skep.agent.transport.ManagerConnector;
 import io.skep.common.EngineEvent;
-import io.skep.engine.Container;
-import io.skep.engine.Containers;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineEvents;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.Containers;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.image.ImagePeers;
@@ -42,16 +42,16 @@ import org.jspecify.annotations.Nullable;
  * <p>A task's container is identified by a label, so this agent or a restarted one finds an existing container and
  * resumes with it. The engine may still be starting: only the threads of operations wait for it.
  */
-public final class EngineExecutor implements Executor, AutoCloseable {
+public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final Supplier<Containers> containers;
     private final TaskNetworks networks;
-    private final ContainerPlaces places;
-    private final NodePlace place;
+    private final ContainerAttachments attachments;
+    private final NodeNetworkConfigurer networkConfigurer;
     private final TaskImages images;
     private final Consumer<ImagePeers> peers;
     private final Supplier<TaskNode> node;
     private final TaskFiles files;
-    private final AutoCloseable listening;
+    private final AutoCloseable subscription;
 
     /** What is to be done when something happens to a container, by the id of the container. */
     private final Map<String, Runnable> watchers = new ConcurrentHashMap<>();
@@ -69,7 +69,14 @@ public final class EngineExecutor implements Executor, AutoCloseable {
      * @param filesFolder a folder for the secrets and configs of tasks alone, in memory if possible
      */
     public EngineExecutor(Engine engine, Supplier<TaskNode> node, Path filesFolder) {
-        this(engine::containers, engine::networks, engine.events(), pull(engine), engine::peers, node, filesFolder);
+        this(
+                engine::containers,
+                engine::networks,
+                engine.events(),
+                pull(engine),
+                engine::setImagePeers,
+                node,
+                filesFolder);
     }
 
     /** What Docker does: the newest image of that name, but a digest that is here is what it is. */
@@ -94,16 +101,16 @@ public final class EngineExecutor implements Executor, AutoCloseable {
             Path filesFolder) {
         this.containers = containers;
         this.networks = new TaskNetworks(networks, containers);
-        this.places = new ContainerPlaces(containers);
-        this.place = new NodePlace(networks, places);
+        this.attachments = new ContainerAttachments(containers);
+        this.networkConfigurer = new NodeNetworkConfigurer(networks, attachments);
         this.images = images;
         this.peers = peers;
         this.node = node;
         this.files = new TaskFiles(filesFolder);
-        this.listening = events.listen(this::heard);
+        this.subscription = events.listen(this::onEvent);
     }
 
-    private void heard(EngineEvent event) {
+    private void onEvent(EngineEvent event) {
         starts.forEach(Semaphore::release);
         Runnable watcher = watchers.get(event.id());
         if (watcher != null) {
@@ -112,7 +119,7 @@ public final class EngineExecutor implements Executor, AutoCloseable {
     }
 
     @Override
-    public String unavailable() {
+    public String unavailableReason() {
         return "";
     }
 
@@ -134,26 +141,26 @@ public final class EngineExecutor implements Executor, AutoCloseable {
     }
 
     @Override
-    public void provide(List<Secret> secrets, List<Config> configs) {
+    public void setDependencies(List<Secret> secrets, List<Config> configs) {
         files.provide(secrets, configs);
     }
 
     @Override
-    public void enter(NodeAddresses addresses, NetworkPlaces networkPlaces, ManagerDoor managers) {
-        peers.accept(new ClusterImages(managers));
-        places.managers(networkPlaces);
-        place.addresses(addresses);
+    public void configureNode(NodeAddresses addresses, NetworkAttacher networkPlaces, ManagerConnector managers) {
+        peers.accept(new ClusterImagePeers(managers));
+        attachments.setAttacher(networkPlaces);
+        networkConfigurer.setAddresses(addresses);
     }
 
     @Override
-    public void networking(ClusterNetworking networking) {
-        place.tell(networking);
+    public void setNetworkConfig(ClusterNetworkConfig networking) {
+        networkConfigurer.update(networking);
     }
 
     @Override
-    public Controller controller(Task task) {
+    public TaskController controller(Task task) {
         if (task.getSpec().hasAttachment()) {
-            return places.controller(task);
+            return attachments.controller(task);
         }
         EngineController controller = new EngineController(this, task);
         controllers.put(task.getId(), controller);
@@ -185,7 +192,7 @@ public final class EngineExecutor implements Executor, AutoCloseable {
         all.stopForShutdown(container -> {
             EngineController controller =
                     controllers.get(container.record().getConfig().getLabelsOrDefault(TaskContainer.LABEL_TASK, ""));
-            return controller == null ? container.stopTimeout() : controller.grace();
+            return controller == null ? container.stopTimeout() : controller.gracePeriod();
         });
     }
 
@@ -193,8 +200,8 @@ public final class EngineExecutor implements Executor, AutoCloseable {
         return containers.get();
     }
 
-    NodePlace place() {
-        return place;
+    NodeNetworkConfigurer networkConfigurer() {
+        return networkConfigurer;
     }
 
     TaskNetworks networks() {
@@ -249,22 +256,24 @@ public final class EngineExecutor implements Executor, AutoCloseable {
         }
     }
 
-    boolean isThere(Container container) {
+    boolean exists(Container container) {
         return containers().all().contains(container);
     }
 
-    /** Runs something whenever a container changes, until it is told {@link #forget}; one at a time for a container. */
+    /**
+     * Runs something whenever a container changes, until it is told {@link #unwatch}; one at a time for a container.
+     */
     void watch(String containerId, Runnable watcher) {
         watchers.put(containerId, watcher);
     }
 
-    void forget(String containerId, Runnable watcher) {
+    void unwatch(String containerId, Runnable watcher) {
         watchers.remove(containerId, watcher);
     }
 
     @Override
-    public Runnable logs(Task task, LogSubscriptionOptions options, LogSink sink) {
-        return new TaskLog(this, task, options, sink).start();
+    public Runnable logs(Task task, LogSubscriptionOptions options, TaskLogSink sink) {
+        return new TaskLogStreamer(this, task, options, sink).start();
     }
 
     @Override
@@ -277,15 +286,15 @@ public final class EngineExecutor implements Executor, AutoCloseable {
             }
         }
         controllers.clear();
-        places.managers(null);
+        attachments.setAttacher(null);
         peers.accept(ImagePeers.NONE);
-        place.leave();
+        networkConfigurer.leave();
         networks.removeAll();
     }
 
     /** Unsubscribes from engine events; containers keep running. */
     @Override
     public void close() throws Exception {
-        listening.close();
+        subscription.close();
     }
 }

@@ -1,7 +1,7 @@
 package io.skep.task;
 
 import io.skep.network.kernel.Subnet;
-import io.skep.network.overlay.Announcement;
+import io.skep.network.overlay.EndpointAnnouncement;
 import io.skep.network.service.ServiceNetwork;
 import io.skep.wire.Endpoint;
 import io.skep.wire.NetworkAttachment;
@@ -23,20 +23,21 @@ final class TaskAnnouncement {
      * @param names that lead to the task's container alone
      * @param outside address of the container on its node, for published ports
      */
-    static Announcement of(Task task, NetworkAttachment attachment, Set<String> names, @Nullable InetAddress outside) {
+    static EndpointAnnouncement of(
+            Task task, NetworkAttachment attachment, Set<String> names, @Nullable InetAddress outside) {
         boolean ingress = attachment.getNetwork().getSpec().getIngress();
-        return new Announcement(
-                TaskPlaceholders.name(task),
+        return new EndpointAnnouncement(
+                TaskTemplates.name(task),
                 names,
                 task.getServiceAnnotations().getName(),
                 task.getServiceId(),
                 Set.copyOf(attachment.getAliasesList()),
-                virtualAddress(task, attachment.getNetwork().getId()),
+                virtualIp(task, attachment.getNetwork().getId()),
                 ingress ? ports(task) : List.of(),
                 ingress ? outside : null);
     }
 
-    private static @Nullable InetAddress virtualAddress(Task task, String networkId) {
+    private static @Nullable InetAddress virtualIp(Task task, String networkId) {
         for (Endpoint.VirtualIP each : task.getEndpoint().getVirtualIpsList()) {
             if (each.getNetworkId().equals(networkId) && !each.getAddr().isEmpty()) {
                 return Subnet.parse(each.getAddr()).address();

@@ -72,31 +72,31 @@ record TaskContainer(String name, CreateContainer create) {
             throw EngineException.invalid("Skep nodes run only container tasks: unsupported task runtime "
                     + (task.getSpec().hasGeneric() ? task.getSpec().getGeneric().getKind() : "network attachment"));
         }
-        TaskPlaceholders placeholders = new TaskPlaceholders(task, node);
+        TaskTemplates templates = new TaskTemplates(task, node);
         ContainerSpec spec = task.getSpec().getContainer();
         return new TaskContainer(
-                TaskPlaceholders.name(task),
+                TaskTemplates.name(task),
                 CreateContainer.newBuilder()
-                        .setConfig(config(task, spec, placeholders))
-                        .setHostConfig(host(task, spec, placeholders))
+                        .setConfig(config(task, spec, templates))
+                        .setHostConfig(host(task, spec, templates))
                         .setNetworkingConfig(networking(task))
                         .build());
     }
 
-    private static Config config(Task task, ContainerSpec spec, TaskPlaceholders placeholders) {
+    private static Config config(Task task, ContainerSpec spec, TaskTemplates templates) {
         Config.Builder config = Config.newBuilder()
                 .setImage(spec.getImage())
                 .addAllEntrypoint(spec.getCommandList())
                 .addAllCmd(spec.getArgsList())
                 .setWorkingDir(spec.getDir())
                 .setUser(spec.getUser())
-                .setHostname(placeholders.expand("hostname", spec.getHostname()))
+                .setHostname(templates.expand("hostname", spec.getHostname()))
                 .setTty(spec.getTty())
                 .setOpenStdin(spec.getOpenStdin())
                 .setStopSignal(spec.getStopSignal())
                 .putAllLabels(spec.getLabelsMap())
                 .putAllLabels(labels(task));
-        spec.getEnvList().forEach(each -> config.addEnv(placeholders.expandVariable(each)));
+        spec.getEnvList().forEach(each -> config.addEnv(templates.expandVariable(each)));
         config.addAllEnv(resourceVariables(task.getAssignedGenericResourcesList()));
         for (PortConfig port : hostPorts(task)) {
             config.addExposedPorts(containerPort(port));
@@ -117,7 +117,7 @@ record TaskContainer(String name, CreateContainer create) {
         Map<String, String> labels = new LinkedHashMap<>();
         labels.put(LABEL + "task", "");
         labels.put(LABEL_TASK, task.getId());
-        labels.put(LABEL + "task.name", TaskPlaceholders.name(task));
+        labels.put(LABEL + "task.name", TaskTemplates.name(task));
         labels.put(LABEL + "node.id", task.getNodeId());
         labels.put(LABEL + "service.id", task.getServiceId());
         labels.put(LABEL + "service.name", task.getServiceAnnotations().getName());
@@ -148,7 +148,7 @@ record TaskContainer(String name, CreateContainer create) {
         return variables;
     }
 
-    private static HostConfig host(Task task, ContainerSpec spec, TaskPlaceholders placeholders) {
+    private static HostConfig host(Task task, ContainerSpec spec, TaskTemplates templates) {
         HostConfig.Builder host = HostConfig.newBuilder()
                 .setResources(resources(task, spec))
                 .addAllGroupAdd(spec.getGroupsList())
@@ -181,7 +181,7 @@ record TaskContainer(String name, CreateContainer create) {
             }
         }
         for (io.skep.wire.Mount mount : spec.getMountsList()) {
-            host.addMounts(mount(mount, placeholders));
+            host.addMounts(mount(mount, templates));
         }
         for (PortConfig port : hostPorts(task)) {
             PortBindings.Builder bindings =
@@ -283,7 +283,7 @@ record TaskContainer(String name, CreateContainer create) {
         NetworkingConfig.Builder networking = NetworkingConfig.newBuilder();
         for (NetworkAttachment attachment : task.getNetworksList()) {
             Network network = attachment.getNetwork();
-            if (TaskNetworks.isOfNode(network)) {
+            if (TaskNetworks.isNodeLocal(network)) {
                 networking.putEndpointsConfig(
                         name(network),
                         EndpointSettings.newBuilder()
@@ -291,7 +291,7 @@ record TaskContainer(String name, CreateContainer create) {
                                 .addAllAliases(attachment.getAliasesList())
                                 .build());
             } else if (TaskNetworks.isOverlay(network)) {
-                networking.putEndpointsConfig(name(network), place(attachment));
+                networking.putEndpointsConfig(name(network), endpointSettings(attachment));
             } else if (!TaskNetworks.isPredefined(network) || !PREDEFINED_NETWORKS.contains(name(network))) {
                 String driver = network.getDriverState().getName();
                 throw EngineException.invalid(
@@ -305,11 +305,11 @@ record TaskContainer(String name, CreateContainer create) {
     }
 
     /** Returns the endpoint that the managers allocated to a task in an overlay network. */
-    static EndpointSettings place(NetworkAttachment attachment) {
+    static EndpointSettings endpointSettings(NetworkAttachment attachment) {
         Network network = attachment.getNetwork();
         if (OverlayRecords.of(network).containsOptions(LocalNetwork.OPTION_ENCRYPTED)
-                && !Ipsec.isPossible(NetworkNamespace.ofProcess())) {
-            throw EngineException.invalid("network \"" + name(network) + "\" is encrypted, and " + Ipsec.IMPOSSIBLE
+                && !Ipsec.isSupported(NetworkNamespace.ofProcess())) {
+            throw EngineException.invalid("network \"" + name(network) + "\" is encrypted, and " + Ipsec.UNSUPPORTED
                     + ", run the service on other nodes, or create the network without the option "
                     + LocalNetwork.OPTION_ENCRYPTED);
         }
@@ -334,11 +334,11 @@ record TaskContainer(String name, CreateContainer create) {
         return network.getSpec().getAnnotations().getName();
     }
 
-    private static Mount mount(io.skep.wire.Mount mount, TaskPlaceholders placeholders) {
+    private static Mount mount(io.skep.wire.Mount mount, TaskTemplates templates) {
         Mount.Builder made = Mount.newBuilder()
                 .setType(mount.getType().name().toLowerCase(Locale.ROOT))
-                .setSource(placeholders.expand("mounts", mount.getSource()))
-                .setTarget(placeholders.expand("mounts", mount.getTarget()))
+                .setSource(templates.expand("mounts", mount.getSource()))
+                .setTarget(templates.expand("mounts", mount.getTarget()))
                 .setReadOnly(mount.getReadonly());
         if (mount.getConsistency() != io.skep.wire.Mount.Consistency.DEFAULT) {
             made.setConsistency(mount.getConsistency().name().toLowerCase(Locale.ROOT));
@@ -357,7 +357,7 @@ record TaskContainer(String name, CreateContainer create) {
             }
             case VOLUME -> {
                 if (mount.hasVolumeOptions()) {
-                    made.setVolumeOptions(volumeOptions(mount.getVolumeOptions(), placeholders));
+                    made.setVolumeOptions(volumeOptions(mount.getVolumeOptions(), templates));
                 }
             }
             case TMPFS -> {
@@ -376,16 +376,17 @@ record TaskContainer(String name, CreateContainer create) {
         return made.build();
     }
 
-    private static VolumeOptions volumeOptions(io.skep.wire.Mount.VolumeOptions asked, TaskPlaceholders placeholders) {
+    private static VolumeOptions volumeOptions(io.skep.wire.Mount.VolumeOptions requested, TaskTemplates templates) {
         VolumeOptions.Builder options =
-                VolumeOptions.newBuilder().setNoCopy(asked.getNocopy()).setSubpath(asked.getSubpath());
-        asked.getLabelsMap().forEach((name, value) -> options.putLabels(name, placeholders.expand("mounts", value)));
-        if (asked.hasDriverConfig()) {
+                VolumeOptions.newBuilder().setNoCopy(requested.getNocopy()).setSubpath(requested.getSubpath());
+        requested.getLabelsMap().forEach((name, value) -> options.putLabels(name, templates.expand("mounts", value)));
+        if (requested.hasDriverConfig()) {
             Driver.Builder driver =
-                    Driver.newBuilder().setName(asked.getDriverConfig().getName());
-            asked.getDriverConfig()
+                    Driver.newBuilder().setName(requested.getDriverConfig().getName());
+            requested
+                    .getDriverConfig()
                     .getOptionsMap()
-                    .forEach((name, value) -> driver.putOptions(name, placeholders.expand("mounts", value)));
+                    .forEach((name, value) -> driver.putOptions(name, templates.expand("mounts", value)));
             options.setDriverConfig(driver);
         }
         return options.build();

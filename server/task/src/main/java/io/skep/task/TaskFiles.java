@@ -3,7 +3,7 @@ package io.skep.task;
 import com.google.protobuf.ByteString;
 import io.skep.common.EngineException;
 import io.skep.common.Template;
-import io.skep.engine.file.Mountings;
+import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.Mount;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.LinuxFiles;
@@ -47,13 +47,13 @@ final class TaskFiles {
     private static final String GOLANG = "golang";
     private static final int MODE_BITS = 07777;
 
-    private final Path folder;
+    private final Path directory;
     private Map<String, Secret> secrets = Map.of();
     private Map<String, Config> configs = Map.of();
 
     /** @param folder for them alone */
     TaskFiles(Path folder) {
-        this.folder = folder;
+        this.directory = folder;
     }
 
     /** Takes note of what there is from now on. */
@@ -77,9 +77,9 @@ final class TaskFiles {
         if (spec.getSecretsCount() + spec.getConfigsCount() == 0) {
             return mounts;
         }
-        Path own = folder.resolve(task.getId());
-        makeFolder(own);
-        Filling filling = new Filling(task, node);
+        Path own = directory.resolve(task.getId());
+        createDirectory(own);
+        ContentRenderer filling = new ContentRenderer(task, node);
         for (SecretReference reference : spec.getSecretsList()) {
             if (!reference.hasFile()) {
                 throw EngineException.invalid("secret " + reference.getSecretName() + " has no file target");
@@ -87,7 +87,7 @@ final class TaskFiles {
             FileTarget target = reference.getFile();
             String path = target.getName().startsWith("/") ? target.getName() : SECRETS + target.getName();
             Path file = own.resolve("secret-" + reference.getSecretId() + "-" + mounts.size());
-            write(file, target, () -> filling.of(reference));
+            write(file, target, () -> filling.render(reference));
             mounts.add(mount(file, path));
         }
         for (ConfigReference reference : spec.getConfigsList()) {
@@ -98,7 +98,7 @@ final class TaskFiles {
             FileTarget target = reference.getFile();
             String path = target.getName().startsWith("/") ? target.getName() : "/" + target.getName();
             Path file = own.resolve("config-" + reference.getConfigId() + "-" + mounts.size());
-            write(file, target, () -> filling.of(reference));
+            write(file, target, () -> filling.render(reference));
             mounts.add(mount(file, path));
         }
         return mounts;
@@ -113,14 +113,14 @@ final class TaskFiles {
                 .build();
     }
 
-    private void makeFolder(Path own) throws IOException {
+    private void createDirectory(Path own) throws IOException {
         var ownerOnly = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
-        Files.createDirectories(folder.toAbsolutePath().getParent());
-        if (!Files.isDirectory(folder)) {
-            Files.createDirectory(folder, ownerOnly);
+        Files.createDirectories(directory.toAbsolutePath().getParent());
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectory(directory, ownerOnly);
         }
         if (!isInMemory()) {
-            Mountings.mount("tmpfs", folder, "tmpfs", List.of("nosuid", "nodev", "noexec", "mode=700"));
+            HostMounts.mount("tmpfs", directory, "tmpfs", List.of("nosuid", "nodev", "noexec", "mode=700"));
         }
         if (!Files.isDirectory(own)) {
             Files.createDirectory(own, ownerOnly);
@@ -128,7 +128,7 @@ final class TaskFiles {
     }
 
     private boolean isInMemory() throws IOException {
-        String type = Files.getFileStore(folder).type();
+        String type = Files.getFileStore(directory).type();
         return type.equals("tmpfs") || type.equals("ramfs");
     }
 
@@ -165,58 +165,58 @@ final class TaskFiles {
 
     /** Takes away the files of a task. */
     synchronized void remove(String taskId) throws IOException {
-        Path own = folder.resolve(taskId);
+        Path own = directory.resolve(taskId);
         if (!Files.isDirectory(own)) {
             return;
         }
         AtomicFiles.deleteTree(own);
-        try (Stream<Path> left = Files.list(folder)) {
+        try (Stream<Path> left = Files.list(directory)) {
             if (left.findAny().isPresent()) {
                 return;
             }
         }
         try {
-            Path parent = folder.toAbsolutePath().getParent();
-            if (!Files.getFileStore(folder).equals(Files.getFileStore(parent))) {
-                LinuxFiles.unmount(folder, LinuxFiles.MNT_DETACH);
+            Path parent = directory.toAbsolutePath().getParent();
+            if (!Files.getFileStore(directory).equals(Files.getFileStore(parent))) {
+                LinuxFiles.unmount(directory, LinuxFiles.MNT_DETACH);
             }
-            Files.delete(folder);
+            Files.delete(directory);
         } catch (IOException e) {
-            LOG.warn("failed to remove {}: {}", folder, e.getMessage());
+            LOG.warn("failed to remove {}: {}", directory, e.getMessage());
         }
     }
 
     /** Renders the secrets and configs of one task, expanding templates. */
-    private final class Filling {
+    private final class ContentRenderer {
         private final Task task;
-        private final TaskPlaceholders placeholders;
-        private final Map<String, Template.Call> calls = new HashMap<>();
+        private final TaskTemplates placeholders;
+        private final Map<String, Template.TemplateFunction> calls = new HashMap<>();
 
-        Filling(Task task, TaskNode node) {
+        ContentRenderer(Task task, TaskNode node) {
             this.task = task;
-            this.placeholders = new TaskPlaceholders(task, node);
+            this.placeholders = new TaskTemplates(task, node);
             calls.put("secret", arguments -> text(secretOf(String.valueOf(arguments.getFirst()))));
             calls.put("config", arguments -> text(configOf(String.valueOf(arguments.getFirst()))));
             calls.put("env", arguments -> variable(String.valueOf(arguments.getFirst())));
         }
 
-        ByteString of(SecretReference reference) {
+        ByteString render(SecretReference reference) {
             Secret secret = secret(reference);
-            return filled(
+            return expand(
                     "secret " + reference.getSecretName(),
                     secret.getSpec().hasTemplating() ? secret.getSpec().getTemplating() : null,
                     secret.getSpec().getData());
         }
 
-        ByteString of(ConfigReference reference) {
+        ByteString render(ConfigReference reference) {
             Config config = config(reference);
-            return filled(
+            return expand(
                     "config " + reference.getConfigName(),
                     config.getSpec().hasTemplating() ? config.getSpec().getTemplating() : null,
                     config.getSpec().getData());
         }
 
-        private ByteString filled(String what, @Nullable Driver templating, ByteString data) {
+        private ByteString expand(String what, @Nullable Driver templating, ByteString data) {
             if (templating == null) {
                 return data;
             }

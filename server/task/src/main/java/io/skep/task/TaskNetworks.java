@@ -1,8 +1,8 @@
 package io.skep.task;
 
 import io.skep.common.EngineException;
-import io.skep.engine.Container;
-import io.skep.engine.Containers;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.EndpointSettings;
@@ -41,12 +41,12 @@ final class TaskNetworks {
     private static final String OVERLAY = "overlay";
 
     /** Time for nodes to acknowledge an endpoint change; a busy node may take seconds. */
-    private static final int NOTED_MILLIS = 10_000;
+    private static final int ACKNOWLEDGE_TIMEOUT_MILLIS = 10_000;
 
     /** Time for a withdrawn task to finish its open connections; some never close. */
-    private static final int IN_HAND_MILLIS = 2000;
+    private static final int DRAIN_TIMEOUT_MILLIS = 2000;
 
-    private static final int LOOK_MILLIS = 50;
+    private static final int POLL_MILLIS = 50;
     private static final String PREDEFINED = "com.docker.swarm.predefined";
 
     private final Supplier<Networks> networks;
@@ -66,9 +66,9 @@ final class TaskNetworks {
     }
 
     /** Whether each node makes a network for itself, in a way that this engine knows. */
-    static boolean isOfNode(Network network) {
+    static boolean isNodeLocal(Network network) {
         String driver = network.getSpec().getDriverConfig().getName();
-        return !isPredefined(network) && (driver.equals(LocalNetwork.BRIDGE) || LocalNetwork.isBranched(driver));
+        return !isPredefined(network) && (driver.equals(LocalNetwork.BRIDGE) || LocalNetwork.usesSubInterfaces(driver));
     }
 
     /** Whether a network reaches over all nodes that need it. */
@@ -77,30 +77,30 @@ final class TaskNetworks {
     }
 
     /** Whether the containers of all nodes know each other by name in a network. */
-    private static boolean isNamed(Network network) {
+    private static boolean hasServiceDiscovery(Network network) {
         return isOverlay(network)
-                || (isOfNode(network)
-                        && LocalNetwork.isBranched(
+                || (isNodeLocal(network)
+                        && LocalNetwork.usesSubInterfaces(
                                 network.getSpec().getDriverConfig().getName()));
     }
 
-    private static List<Network> ofSwarm(Task task) {
+    private static List<Network> swarmNetworks(Task task) {
         return task.getNetworksList().stream()
                 .map(NetworkAttachment::getNetwork)
-                .filter(each -> isOfNode(each) || isOverlay(each))
+                .filter(each -> isNodeLocal(each) || isOverlay(each))
                 .toList();
     }
 
     /** Makes sure that the networks of a task are known, also if the last container in one has just gone. */
-    void provide(Task task) {
-        ofSwarm(task).forEach(this::provide);
+    void ensure(Task task) {
+        swarmNetworks(task).forEach(this::ensure);
     }
 
-    private void provide(Network network) {
+    private void ensure(Network network) {
         if (isOverlay(network)) {
-            networks.get().provide(OverlayRecords.of(network));
+            networks.get().ensure(OverlayRecords.of(network));
         } else {
-            networks.get().provide(network.getId(), asked(network.getSpec()));
+            networks.get().ensure(network.getId(), createRequest(network.getSpec()));
         }
     }
 
@@ -109,20 +109,20 @@ final class TaskNetworks {
         for (PortConfig port : task.getEndpoint().getPortsList()) {
             Networks.requireProtocol(port.getProtocol().name().toLowerCase(Locale.ROOT), port.getTargetPort());
         }
-        List<Network> needed = ofSwarm(task);
+        List<Network> needed = swarmNetworks(task);
         if (needed.isEmpty()) {
             return create.get();
         }
         lock.lock();
         try {
-            needed.forEach(this::provide);
+            needed.forEach(this::ensure);
             return create.get();
         } finally {
             lock.unlock();
         }
     }
 
-    private static CreateNetwork asked(NetworkSpec spec) {
+    private static CreateNetwork createRequest(NetworkSpec spec) {
         CreateNetwork.Builder asked = CreateNetwork.newBuilder()
                 .setName(spec.getAnnotations().getName())
                 .setDriver(spec.getDriverConfig().getName())
@@ -146,32 +146,34 @@ final class TaskNetworks {
         boolean announced = false;
         for (NetworkAttachment attachment : task.getNetworksList()) {
             Network network = attachment.getNetwork();
-            EndpointSettings place = container
+            EndpointSettings endpoint = container
                     .record()
                     .getEndpointsMap()
                     .get(network.getSpec().getAnnotations().getName());
-            if (isNamed(network) && place != null && !place.getEndpointId().isEmpty()) {
-                Set<String> names = new LinkedHashSet<>(place.getDnsNamesList());
-                names.remove(TaskPlaceholders.name(task));
+            if (hasServiceDiscovery(network)
+                    && endpoint != null
+                    && !endpoint.getEndpointId().isEmpty()) {
+                Set<String> names = new LinkedHashSet<>(endpoint.getDnsNamesList());
+                names.remove(TaskTemplates.name(task));
                 names.removeAll(attachment.getAliasesList());
                 networks.get()
                         .cluster()
                         .announce(
                                 network.getId(),
-                                place.getEndpointId(),
+                                endpoint.getEndpointId(),
                                 TaskAnnouncement.of(
                                         task,
                                         attachment,
                                         names,
                                         networks.get()
-                                                .outsideAddress(container.id())
+                                                .gatewayBridgeAddress(container.id())
                                                 .orElse(null)));
                 announced = true;
             }
         }
         if (announced) {
             try {
-                networks.get().cluster().announced().get(NOTED_MILLIS, TimeUnit.MILLISECONDS);
+                networks.get().cluster().announced().get(ACKNOWLEDGE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
             } catch (ExecutionException | TimeoutException e) {
                 LOG.debug("reporting task as running before its endpoints were announced: task.id={}", task.getId(), e);
             }
@@ -183,28 +185,29 @@ final class TaskNetworks {
      * in hand is done.
      */
     void withdraw(Task task, Container container) throws InterruptedException {
-        List<CompletableFuture<Void>> noted = new ArrayList<>();
+        List<CompletableFuture<Void>> acknowledgements = new ArrayList<>();
         for (NetworkAttachment attachment : task.getNetworksList()) {
             Network network = attachment.getNetwork();
-            EndpointSettings place = container
+            EndpointSettings endpoint = container
                     .record()
                     .getEndpointsMap()
                     .get(network.getSpec().getAnnotations().getName());
-            if (isNamed(network) && place != null) {
+            if (hasServiceDiscovery(network) && endpoint != null) {
                 networks.get()
                         .cluster()
-                        .withdraw(network.getId(), place.getEndpointId())
-                        .ifPresent(noted::add);
+                        .withdraw(network.getId(), endpoint.getEndpointId())
+                        .ifPresent(acknowledgements::add);
             }
         }
-        if (noted.isEmpty()) {
+        if (acknowledgements.isEmpty()) {
             return;
         }
         try {
-            CompletableFuture.allOf(noted.toArray(CompletableFuture[]::new)).get(NOTED_MILLIS, TimeUnit.MILLISECONDS);
-            long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(IN_HAND_MILLIS);
-            while (networks.get().cluster().isServing(container.id()) && System.nanoTime() < end) {
-                Thread.sleep(LOOK_MILLIS);
+            CompletableFuture.allOf(acknowledgements.toArray(CompletableFuture[]::new))
+                    .get(ACKNOWLEDGE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DRAIN_TIMEOUT_MILLIS);
+            while (networks.get().cluster().hasInboundConnections(container.id()) && System.nanoTime() < end) {
+                Thread.sleep(POLL_MILLIS);
             }
         } catch (TimeoutException e) {
             LOG.debug("not all nodes acknowledged the endpoint withdrawal: task.id={}", task.getId());
@@ -217,7 +220,7 @@ final class TaskNetworks {
      * Removes the networks of a task whose container is gone, and earlier ones of their names, unless others need them.
      */
     void release(Task task) {
-        Set<String> names = ofSwarm(task).stream()
+        Set<String> names = swarmNetworks(task).stream()
                 .map(each -> each.getSpec().getAnnotations().getName())
                 .collect(Collectors.toSet());
         lock.lock();
@@ -247,9 +250,9 @@ final class TaskNetworks {
 
     /** By its id: another one may have been made under its name before the last container had left it. */
     private static boolean needs(ContainerRecord container, NetworkRecord network) {
-        EndpointSettings place = container.getEndpointsMap().get(network.getName());
-        return place != null
-                && (place.getNetworkId().isEmpty() || place.getNetworkId().equals(network.getId()))
+        EndpointSettings endpoint = container.getEndpointsMap().get(network.getName());
+        return endpoint != null
+                && (endpoint.getNetworkId().isEmpty() || endpoint.getNetworkId().equals(network.getId()))
                 // Others get their place in an overlay network, and the network, whenever they start.
                 && (!network.getDriver().equals(OVERLAY)
                         || container.getConfig().containsLabels(TaskContainer.LABEL_TASK));

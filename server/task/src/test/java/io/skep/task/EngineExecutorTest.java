@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
-import io.skep.agent.FileTaskStore;
-import io.skep.agent.LogSink;
-import io.skep.agent.TaskManager;
+import io.skep.agent.exec.TaskLogSink;
+import io.skep.agent.task.FileTaskStore;
+import io.skep.agent.task.TaskManager;
 import io.skep.common.EngineException;
-import io.skep.engine.Container;
-import io.skep.engine.TestEngine;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.TestEngine;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.network.NetworkSettings;
 import io.skep.network.Networks;
@@ -73,15 +73,15 @@ final class EngineExecutorTest {
 
         Worker() throws Exception {
             Networks networks = new Networks(
-                    engine.fixture.folder.resolve("networks"),
-                    engine.fixture.folder,
+                    engine.fixture.directory.resolve("networks"),
+                    engine.fixture.directory,
                     NetworkNamespace.ofProcess(),
-                    NetworkSettings.USUAL,
+                    NetworkSettings.DEFAULT,
                     InstantSource.system(),
                     event -> {});
             executor = new EngineExecutor(
                     engine::containers, () -> networks, engine.listeners, this::pull, peers -> {}, () -> NODE, files());
-            store = new FileTaskStore(engine.fixture.folder.resolve("tasks"));
+            store = new FileTaskStore(engine.fixture.directory.resolve("tasks"));
             manager = new TaskManager(executor, store, InstantSource.system());
             serially(() -> manager.start(serial));
         }
@@ -111,7 +111,7 @@ final class EngineExecutorTest {
     }
 
     private Path files() {
-        return engine.fixture.folder.resolve("files");
+        return engine.fixture.directory.resolve("files");
     }
 
     @BeforeAll
@@ -125,13 +125,13 @@ final class EngineExecutorTest {
     }
 
     @BeforeEach
-    void begin() throws Exception {
+    void setUp() throws Exception {
         pullFailure = null;
         worker = new Worker();
     }
 
     @AfterEach
-    void end() throws Exception {
+    void tearDown() throws Exception {
         worker.serially(() -> worker.manager.retain(Set.of()));
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (!worker.store.load().isEmpty() && System.nanoTime() < end) {
@@ -170,7 +170,7 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void aTaskWalksThroughItsStates() throws Exception {
+    void taskAdvancesThroughStates() throws Exception {
         worker.assign(task("one", "sleep", "100000"), TaskState.RUNNING);
         List<TaskStatus> seen = until(TaskState.RUNNING);
         assertThat(seen)
@@ -190,7 +190,7 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void theEndOfAProcessIsTheEndOfItsTask() throws Exception {
+    void processExitEndsTask() throws Exception {
         worker.assign(task("good", "true"), TaskState.RUNNING);
         assertThat(until(TaskState.COMPLETE).getLast().getContainer().getExitCode())
                 .isZero();
@@ -201,7 +201,7 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void whatCannotRunIsRejectedOrFails() throws Exception {
+    void unrunnableTaskIsRejectedOrFails() throws Exception {
         worker.assign(task("nothing", "no-such-program"), TaskState.RUNNING);
         assertThat(until(TaskState.FAILED).getLast().getErr()).contains("no-such-program");
         worker.assign(task("host", ContainerSpec.newBuilder().setHostname("{{.Nothing}}"), "true"), TaskState.RUNNING);
@@ -209,14 +209,14 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void anImageThatIsHereDoesWhenItsRegistryDoesNot() throws Exception {
+    void usesLocalImageWhenPullFails() throws Exception {
         pullFailure = new EngineException(EngineException.Kind.INTERNAL, "the registry is on fire");
         worker.assign(task("offline", "true"), TaskState.RUNNING);
         until(TaskState.COMPLETE);
     }
 
     @Test
-    void aTaskHeldBackIsPreparedAndNotStarted() throws Exception {
+    void readyTaskIsPreparedButNotStarted() throws Exception {
         worker.assign(task("held", "sleep", "100000"), TaskState.READY);
         until(TaskState.READY);
         assertThat(engine.containers().require("web.3.held").record().getState().getStatus())
@@ -226,11 +226,11 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void theNextAgentGoesOnWithWhatRuns() throws Exception {
+    void restartedAgentAdoptsRunningTasks() throws Exception {
         worker.assign(task("kept", "sleep", "100000"), TaskState.RUNNING);
         TaskStatus running = until(TaskState.RUNNING).getLast();
         worker.close();
-        engine.startAgain();
+        engine.restart();
         worker = new Worker();
         worker.assign(task("kept", "sleep", "100000"), TaskState.RUNNING);
         TaskStatus again = until(TaskState.RUNNING).getLast();
@@ -242,7 +242,7 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void aTaskStoppedByAHostShutdownHasNeitherCompletedNorFailed() throws Exception {
+    void hostShutdownNeitherCompletesNorFailsTask() throws Exception {
         String script = "trap 'echo flushed; exit 0' INT; echo up; while true; do sleep 0.05; done";
         Task.Builder job = task("job", ContainerSpec.newBuilder().setStopSignal("SIGINT"), "sh", "-c", script);
         job.getSpecBuilder().getContainerBuilder().getStopGracePeriodBuilder().setSeconds(60);
@@ -266,23 +266,23 @@ final class EngineExecutorTest {
         until(TaskState.PREPARING);
         worker.close();
         assertThat(worker.executor.find("late")).isNull();
-        engine.startAgain();
+        engine.restart();
         worker = new Worker();
         worker.assign(task("late", "true"), TaskState.RUNNING);
         until(TaskState.COMPLETE);
     }
 
     @Test
-    void theNextAgentLearnsWhatEndedMeanwhile() throws Exception {
+    void restartedAgentReportsMissedExits() throws Exception {
         worker.assign(task("ended", "sh", "-c", "while [ ! -e /go ]; do sleep 0.05; done; exit 4"), TaskState.RUNNING);
         until(TaskState.RUNNING);
         Container container = engine.containers().require("web.3.ended");
         long pid = container.record().getState().getPid();
         worker.close();
-        engine.life.close();
+        engine.instance.close();
         Files.createFile(Path.of("/proc/" + pid + "/root/go"));
         ProcessHandle.of(pid).ifPresent(process -> process.onExit().join());
-        engine.startAgain();
+        engine.restart();
         worker = new Worker();
         worker.assign(task("ended", "x"), TaskState.RUNNING);
         assertThat(until(TaskState.FAILED).getLast().getErr()).isEqualTo("task: non-zero exit (4)");
@@ -316,8 +316,8 @@ final class EngineExecutorTest {
                         .setConfigId("c1")
                         .setConfigName("conf")
                         .setFile(FileTarget.newBuilder().setName("/etc/conf").setMode(0444)));
-        worker.serially(() -> worker.executor.provide(List.of(secret), List.of(config)));
-        worker.serially(() -> worker.manager.provide(List.of(secret), List.of(config)));
+        worker.serially(() -> worker.executor.setDependencies(List.of(secret), List.of(config)));
+        worker.serially(() -> worker.manager.setDependencies(List.of(secret), List.of(config)));
         worker.assign(
                 task(
                         "files",
@@ -333,7 +333,7 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void aTaskRunsWhenItIsHealthyAndFailsWhenItIsNotAnyMore() throws Exception {
+    void taskRunsWhenHealthyAndFailsWhenUnhealthy() throws Exception {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder()
                 .setHealthcheck(HealthConfig.newBuilder()
                         .addTest("CMD-SHELL")
@@ -356,7 +356,7 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void aTaskThatFailsBeforeItIsHealthyIsNeverSaidToRun() throws Exception {
+    void taskFailingBeforeHealthyIsNeverRunning() throws Exception {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder()
                 .setHealthcheck(HealthConfig.newBuilder().addTest("CMD").addTest("false"));
         worker.assign(task("early", spec, "sh", "-c", "exit 3"), TaskState.RUNNING);
@@ -368,18 +368,18 @@ final class EngineExecutorTest {
     }
 
     /** Collects log lines. */
-    private static final class Lines implements LogSink {
+    private static final class Lines implements TaskLogSink {
         final BlockingQueue<LogMessage> lines = new LinkedBlockingQueue<>();
         final CompletableFuture<Void> end = new CompletableFuture<>();
 
         @Override
-        public CompletableFuture<Boolean> line(LogMessage message) {
+        public CompletableFuture<Boolean> write(LogMessage message) {
             lines.add(message);
             return CompletableFuture.completedFuture(true);
         }
 
         @Override
-        public void ended() {
+        public void onEnd() {
             assertThat(end.complete(null)).as("the end is told once").isTrue();
         }
 
@@ -391,7 +391,7 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void theLogsOfTasksAreReadAndFollowed() throws Exception {
+    void readsAndFollowsTaskLogs() throws Exception {
         LogSelector service = LogSelector.newBuilder().addServiceIds("service1").build();
         Lines followed = new Lines();
         List<Runnable> ends = new ArrayList<>();
@@ -436,7 +436,7 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void everyLineOfATaskThatComesLaterIsFollowed() throws Exception {
+    void followsAllLinesOfLaterTask() throws Exception {
         Lines followed = new Lines();
         List<Runnable> ends = new ArrayList<>();
         worker.serially(() -> ends.add(worker.manager.logs(
@@ -463,7 +463,7 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void aMountOfAKindThatIsUnknownHereIsNamed() throws Exception {
+    void rejectsUnsupportedMountType() throws Exception {
         worker.assign(
                 task(
                         "mount",
@@ -477,17 +477,17 @@ final class EngineExecutorTest {
     }
 
     @Test
-    void aNodeThatLeavesItsSwarmKeepsNoTasks() throws Exception {
+    void leavingSwarmRemovesTasks() throws Exception {
         worker.assign(task("gone", "sleep", "100000"), TaskState.RUNNING);
         until(TaskState.RUNNING);
-        Container other = engine.containers().create("other", TestEngine.asked("true"), "");
+        Container other = engine.containers().create("other", TestEngine.createRequest("true"), "");
         worker.executor.removeAll();
         assertThat(engine.containers().all()).containsExactly(other);
         engine.containers().remove(other, true, true);
     }
 
     @Test
-    void aContainerThatSomebodyRemovesIsTheEndOfItsTask() throws Exception {
+    void removingContainerEndsTask() throws Exception {
         worker.assign(task("taken", "sleep", "100000"), TaskState.RUNNING);
         until(TaskState.RUNNING);
         engine.containers().remove(engine.containers().require("web.3.taken"), true, true);

@@ -84,7 +84,7 @@ final class TaskContainerTest {
     }
 
     @Test
-    void fillsInPlaceholders() {
+    void expandsTemplates() {
         Config config = config(spec -> spec.setHostname("{{.Service.Name}}-{{.Task.Slot}}-{{.Node.Hostname}}")
                 .addEnv("WHERE={{.Node.ID}} {{.Node.Platform.Architecture}}")
                 .addEnv("{{NAME}}=plain")
@@ -108,7 +108,7 @@ final class TaskContainerTest {
     }
 
     @Test
-    void takesOverWhatTheProcessIs() {
+    void translatesProcessConfig() {
         Config config = config(spec -> spec.addCommand("sh")
                 .addArgs("-c")
                 .setDir("/data")
@@ -140,7 +140,7 @@ final class TaskContainerTest {
     }
 
     @Test
-    void takesOverWhatTheHostGives() {
+    void translatesHostConfig() {
         HostConfig host = host(spec -> spec.addGroups("hive")
                 .setReadOnly(true)
                 .putSysctls("net.core.somaxconn", "1024")
@@ -175,7 +175,7 @@ final class TaskContainerTest {
     }
 
     @Test
-    void limitsWhatTasksUse() {
+    void translatesResourceLimits() {
         Task.Builder task = task(ContainerSpec.newBuilder());
         task.getSpecBuilder()
                 .setResources(ResourceRequirements.newBuilder()
@@ -283,7 +283,7 @@ final class TaskContainerTest {
     }
 
     @Test
-    void publishesPortsOfTheNodeOnly() {
+    void publishesHostModePortsOnly() {
         Task task = task(ContainerSpec.newBuilder())
                 .setEndpoint(Endpoint.newBuilder()
                         .addPorts(PortConfig.newBuilder()
@@ -312,7 +312,7 @@ final class TaskContainerTest {
     }
 
     @Test
-    void refusesWhatThisNodeCannotGive() {
+    void rejectsUnsupportedSpecs() {
         assertThat(host(spec -> spec).getNetworkMode()).isEqualTo("bridge");
         Task.Builder task = task(ContainerSpec.newBuilder());
         assertThat(TaskContainer.of(
@@ -324,7 +324,7 @@ final class TaskContainerTest {
         NetworkAttachment.Builder encrypted = network("shop", false).toBuilder();
         encrypted.getNetworkBuilder().getDriverStateBuilder().putOptions("encrypted", "");
         Task inEncrypted = task.clone().addNetworks(encrypted).build();
-        if (Ipsec.isPossible(NetworkNamespace.ofProcess())) {
+        if (Ipsec.isSupported(NetworkNamespace.ofProcess())) {
             assertThat(TaskContainer.of(inEncrypted, NODE).create()).isNotNull();
         } else {
             assertThatThrownBy(() -> TaskContainer.of(inEncrypted, NODE))
@@ -346,7 +346,7 @@ final class TaskContainerTest {
     }
 
     @Test
-    void hasThePlacesInOverlayNetworksThatManagersGave() {
+    void usesAllocatedOverlayAttachments() {
         Task task = task(ContainerSpec.newBuilder())
                 .addNetworks(network("shop", false).toBuilder()
                         .addAddresses("10.0.1.5/24")

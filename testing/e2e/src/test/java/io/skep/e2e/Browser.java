@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Drives a real Chromium through WebDriver over plain HTTP. */
 final class Browser implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Pattern PORT = Pattern.compile("started successfully on port (\\d+)");
     private static final List<String> FLAGS = List.of(
             "--headless=new",
@@ -68,7 +68,7 @@ final class Browser implements AutoCloseable {
 
     private @Nullable Object send(String method, String uri, String body) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create(uri))
-                .timeout(PATIENCE)
+                .timeout(TIMEOUT)
                 .method(method, HttpRequest.BodyPublishers.ofString(body))
                 .build();
         HttpResponse<byte[]> response = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
@@ -97,8 +97,8 @@ final class Browser implements AutoCloseable {
         return String.valueOf(command("/execute/sync", "{\"script\":\"return document.body.innerText\",\"args\":[]}"));
     }
 
-    void awaits(String text) {
-        Await.until("the page says '" + text + "'", PATIENCE, () -> text().contains(text), this::text);
+    void awaitText(String text) {
+        Await.until("the page says '" + text + "'", TIMEOUT, () -> text().contains(text), this::text);
     }
 
     /** Clicks on the first link or button of that text, which must be visible. */

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests image sharing between nodes. */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class ClusterImagesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
@@ -33,16 +33,16 @@ class ClusterImagesTest {
     }
 
     @Test
-    void anImageComesFromOutsideOnceAndOneThatIsBuiltHereNeedsNoRegistry() throws Exception {
-        Swarm swarm = new Swarm(lab);
+    void pullsImageOncePerClusterAndSharesLocalBuilds() throws Exception {
+        LabSwarm swarm = new LabSwarm(lab);
         for (int i = 1; i <= 3; i++) {
             lab.add(i);
         }
-        try (Registry registry = new Registry(lab)) {
+        try (LabRegistry registry = new LabRegistry(lab)) {
             for (int i = 1; i <= 3; i++) {
                 lab.host(i).startWithContainers("--insecure-registry", lab.net() + ".0/24");
             }
-            Host manager = lab.host(1);
+            LabHost manager = lab.host(1);
             swarm.init(manager);
             swarm.join(lab.host(2), "worker");
             swarm.join(lab.host(3), "worker");
@@ -75,10 +75,10 @@ class ClusterImagesTest {
         }
     }
 
-    private void aPrivateImageIsPassedOnOnlyWithItsCredentials(Host manager) throws Exception {
+    private void aPrivateImageIsPassedOnOnlyWithItsCredentials(LabHost manager) throws Exception {
         String config = "--config=" + lab.state().resolve("login");
         String pinned;
-        try (Registry registry = Registry.withPassword(lab)) {
+        try (LabRegistry registry = LabRegistry.withPassword(lab)) {
             String name = registry.address() + "/secret:1";
             Await.untilEquals(
                     "the exit status of the login",
@@ -103,9 +103,9 @@ class ClusterImagesTest {
     }
 
     /** @param other an image without the file that the task reads */
-    private void tagsComeFromManagersFirst(Host manager, String other) {
+    private void tagsComeFromManagersFirst(LabHost manager, String other) {
         String config = "--config=" + lab.state().resolve("login");
-        Host worker = lab.host(2);
+        LabHost worker = lab.host(2);
         String id = manager.docker("image", "inspect", "-f", "{{.Id}}", "built").expect();
         worker.docker("pull", other).expect();
         worker.docker("tag", other, "built").expect();
@@ -123,7 +123,7 @@ class ClusterImagesTest {
     }
 
     /** Runs a task on one node that reads the file of the built image, and returns how it ended. */
-    private String runOnce(Host manager, Host node, String config, String... flagsAndImage) {
+    private String runOnce(LabHost manager, LabHost node, String config, String... flagsAndImage) {
         List<String> command = new ArrayList<>(List.of(
                 config,
                 "service",
@@ -145,7 +145,8 @@ class ClusterImagesTest {
     }
 
     /** The board says that it is another one; what runs there are programs of this machine all the same. */
-    private void aBoardOfAnotherPlatformBuildsForIt(Swarm swarm, Host manager, Registry registry) throws IOException {
+    private void aBoardOfAnotherPlatformBuildsForIt(LabSwarm swarm, LabHost manager, LabRegistry registry)
+            throws IOException {
         lab.add(4)
                 .startWithContainers(
                         List.of("env", "SKEP_JAVA_OPTIONS=-Dskep.architecture=aarch64"),
@@ -201,7 +202,7 @@ class ClusterImagesTest {
                 .isSubsetOf(lab.host(4).docker("ps", "-aq", "--no-trunc").lines());
     }
 
-    private static void create(Host manager, String name, String image) {
+    private static void create(LabHost manager, String name, String image) {
         manager.docker(
                         "service",
                         "create",

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests {@code skep dashboard} in a real browser against a real cluster. */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class DashboardTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
 
@@ -21,11 +21,11 @@ class DashboardTest {
     }
 
     @Test
-    void whoWouldRatherLookThanTypeSeesAndSteersTheCluster() throws Exception {
-        Host board = lab.add(1);
+    void showsAndManagesCluster() throws Exception {
+        LabHost board = lab.add(1);
         board.startWithContainers();
         board.load(lab.image());
-        Swarm swarm = new Swarm(lab);
+        LabSwarm swarm = new LabSwarm(lab);
         swarm.init(board);
         create(board, "web", "--replicas", "2");
         create(board, "lost", "--constraint", "node.labels.disk==ssd");
@@ -41,44 +41,44 @@ class DashboardTest {
             String address = Objects.requireNonNull(server.inputReader().readLine());
             assertThat(address).startsWith("http://127.0.0.1:");
             browser.open(address);
-            browser.awaits("2 of 3 tasks running");
+            browser.awaitText("2 of 3 tasks running");
 
             browser.click(board.name());
-            browser.awaits("rack=a\\u009b\\u202e");
+            browser.awaitText("rack=a\\u009b\\u202e");
             browser.click("All services");
 
             browser.click("lost");
-            browser.awaits("missing label disk");
+            browser.awaitText("missing label disk");
             browser.click("All services");
 
             browser.click("web");
             browser.click("Logs");
-            browser.awaits("<b>hello</b> from 1\\u202e");
+            browser.awaitText("<b>hello</b> from 1\\u202e");
             browser.click("web");
 
             browser.click("Scale …");
-            browser.awaits("docker service scale web=2");
+            browser.awaitText("docker service scale web=2");
             browser.type("3");
-            browser.awaits("1 more task starts on nodes with free capacity.");
+            browser.awaitText("1 more task starts on nodes with free capacity.");
             browser.click("Scale");
-            browser.awaits("3 of 3");
+            browser.awaitText("3 of 3");
             swarm.awaitRunning(board, "web", 3);
 
             browser.click("1 on " + board.name());
             browser.click("Terminal");
-            browser.awaits("#");
+            browser.awaitText("#");
             browser.type("echo $((6 * 7)) tasks\n");
-            browser.awaits("42 tasks");
+            browser.awaitText("42 tasks");
 
             browser.open(address);
-            browser.awaits("This URL has already been used");
+            browser.awaitText("This URL has already been used");
         } finally {
             server.destroy();
             server.waitFor();
         }
     }
 
-    private static void create(Host board, String name, String flag, String value) {
+    private static void create(LabHost board, String name, String flag, String value) {
         board.docker(
                         "service",
                         "create",

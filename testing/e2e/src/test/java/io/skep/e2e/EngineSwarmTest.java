@@ -14,25 +14,25 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests Skep nodes that run containers, in a Skep cluster and as workers of Docker managers. */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class EngineSwarmTest {
     private final Lab lab = new Lab("engsw", "10.98.0");
-    private final List<Registry> registries = new ArrayList<>();
+    private final List<LabRegistry> registries = new ArrayList<>();
 
     @AfterEach
     void close() throws Exception {
-        for (Registry registry : registries) {
+        for (LabRegistry registry : registries) {
             registry.close();
         }
         lab.close();
     }
 
     /** Starts a registry and a Docker Engine on a host, which fills it; returns the name of the image without tag. */
-    private String imageFrom(Host docker) throws Exception {
-        Registry registry = new Registry(lab);
+    private String imageFrom(LabHost docker) throws Exception {
+        LabRegistry registry = new LabRegistry(lab);
         registries.add(registry);
         String image = registry.address() + "/bb";
-        docker.start(Engine.DOCKER, "--insecure-registry", registry.address());
+        docker.start(EngineKind.DOCKER, "--insecure-registry", registry.address());
         docker.load(lab.image());
         for (String tag : List.of("1", "2")) {
             docker.docker("tag", "bb:" + tag, image + ":" + tag).expect();
@@ -41,11 +41,11 @@ class EngineSwarmTest {
         return image;
     }
 
-    private void startSkep(Host host) {
+    private void startSkep(LabHost host) {
         host.startWithContainers("--insecure-registry", registries.getFirst().address());
     }
 
-    private static void create(Host asked, String name, String image, String... flags) {
+    private static void create(LabHost asked, String name, String image, String... flags) {
         List<String> command = new ArrayList<>(
                 List.of("service", "create", "--detach", "--no-resolve-image", "--network", "host", "--name", name));
         command.addAll(List.of(flags));
@@ -58,12 +58,12 @@ class EngineSwarmTest {
         asked.docker(command.toArray(String[]::new)).expect();
     }
 
-    private void createSecret(Host asked) throws IOException {
+    private void createSecret(LabHost asked) throws IOException {
         Path file = Files.writeString(lab.state().resolve("word"), "hidden\n");
         asked.docker("secret", "create", "word", file.toString()).expect();
     }
 
-    private static String taskIds(Host asked, String service) {
+    private static String taskIds(LabHost asked, String service) {
         return String.join(
                 " ",
                 new TreeSet<>(asked.docker("service", "ps", service, "-q", "--no-trunc", "-f", "desired-state=running")
@@ -71,12 +71,12 @@ class EngineSwarmTest {
     }
 
     @Test
-    void aServiceLivesOnSkepEngines() throws Exception {
-        Host guest = lab.add(6);
+    void runsServiceOnSkepEngines() throws Exception {
+        LabHost guest = lab.add(6);
         String image = imageFrom(guest);
-        Swarm swarm = new Swarm(lab);
+        LabSwarm swarm = new LabSwarm(lab);
         for (int i = 1; i <= 5; i++) {
-            Host host = lab.add(i);
+            LabHost host = lab.add(i);
             startSkep(host);
             if (i == 1) {
                 swarm.init(host);
@@ -84,9 +84,9 @@ class EngineSwarmTest {
                 swarm.join(host, i <= 3 ? "manager" : "worker");
             }
         }
-        Host first = lab.host(1);
-        Host worker = lab.host(4);
-        Host other = lab.host(5);
+        LabHost first = lab.host(1);
+        LabHost worker = lab.host(4);
+        LabHost other = lab.host(5);
         assertThat(swarm.node(first, worker)).isEqualTo("Ready Active");
         assertThat(swarm.node(first, first)).isEqualTo("Ready Active Leader");
         for (int i = 1; i <= 3; i++) {
@@ -101,7 +101,7 @@ class EngineSwarmTest {
         createSecret(first);
         create(first, "web", image + ":1", "--replicas", "4", "--env", "TASK={{.Task.Slot}}", "--secret", "word");
         swarm.awaitRunning(first, "web", 4);
-        assertThat(swarm.running(first, "web").stream().filter(task -> task.endsWith(worker.name())))
+        assertThat(swarm.runningTasks(first, "web").stream().filter(task -> task.endsWith(worker.name())))
                 .hasSize(2);
         assertThat(first.docker("service", "logs", "--raw", "web").out())
                 .contains("hello from 1", "hello from 2", "hello from 3", "hello from 4", "hidden");
@@ -109,7 +109,7 @@ class EngineSwarmTest {
         String tasks = taskIds(first, "web");
         List<String> containers = worker.docker("ps", "-q", "--no-trunc").lines();
         assertThat(containers).hasSize(2);
-        Host second = lab.host(2);
+        LabHost second = lab.host(2);
         assertThat(second.docker("ps", "-q", "--no-trunc", "--filter", "scope=swarm")
                         .lines())
                 .hasSize(4)
@@ -146,36 +146,36 @@ class EngineSwarmTest {
         first.docker("node", "update", "--availability", "drain", worker.name()).expect();
         Await.until(
                 "a drained node runs nothing",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> worker.docker("ps", "-q").out().isBlank()
-                        && swarm.running(first, "web").size() == 6,
+                        && swarm.runningTasks(first, "web").size() == 6,
                 () -> first.docker("service", "ps", "web").out());
         first.docker("node", "update", "--availability", "active", worker.name())
                 .expect();
         other.powerOff();
         Await.until(
                 "the tasks of a dead node run elsewhere",
-                Swarm.SOON,
-                () -> swarm.running(first, "web").size() == 6
-                        && swarm.running(first, "web").stream().allMatch(task -> task.endsWith(worker.name())),
+                LabSwarm.SOON,
+                () -> swarm.runningTasks(first, "web").size() == 6
+                        && swarm.runningTasks(first, "web").stream().allMatch(task -> task.endsWith(worker.name())),
                 () -> first.docker("service", "ps", "web").out());
 
         first.docker("service", "rm", "web").expect();
         Await.untilEquals(
                 "no container is left",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 "",
                 () -> worker.docker("ps", "-aq").expect());
     }
 
     /** The manager is a Docker 28; one worker has Debian 12's containerd 1.6, the other a containerd 2. */
     @Test
-    void skepEnginesWorkForAStockManager() throws Exception {
-        Host manager = lab.addNewerDocker(1);
+    void skepWorkersRunUnderDockerManager() throws Exception {
+        LabHost manager = lab.addNewerDocker(1);
         String image = imageFrom(manager);
-        Swarm swarm = new Swarm(lab);
+        LabSwarm swarm = new LabSwarm(lab);
         swarm.init(manager);
-        for (Host worker : List.of(lab.add(2), lab.addNewerDebian(3))) {
+        for (LabHost worker : List.of(lab.add(2), lab.addNewerDebian(3))) {
             startSkep(worker);
             swarm.join(worker, "worker");
         }
@@ -188,31 +188,31 @@ class EngineSwarmTest {
         createSecret(manager);
         create(manager, "web", image + ":1", "--replicas", "4", "--env", "TASK={{.Task.Slot}}", "--secret", "word");
         swarm.awaitRunning(manager, "web", 4);
-        for (Host worker : swarm.workers()) {
-            assertThat(swarm.running(manager, "web"))
+        for (LabHost worker : swarm.workers()) {
+            assertThat(swarm.runningTasks(manager, "web"))
                     .filteredOn(task -> task.endsWith(worker.name()))
                     .hasSize(2);
         }
         assertThat(manager.docker("service", "logs", "--raw", "web").out())
                 .contains("hello from 1", "hello from 2", "hello from 3", "hello from 4", "hidden");
-        for (Host worker : swarm.workers()) {
+        for (LabHost worker : swarm.workers()) {
             worker.docker("swarm", "leave").expect();
             assertThat(worker.docker("ps", "-aq").expect()).isEmpty();
         }
     }
 
     @Test
-    void aSkepEngineWorksOnWhenStockManagersLoseTheirLeader() throws Exception {
-        Host leader = lab.addNewerDocker(1);
+    void skepWorkerSurvivesDockerLeaderLoss() throws Exception {
+        LabHost leader = lab.addNewerDocker(1);
         String image = imageFrom(leader);
-        Swarm swarm = new Swarm(lab);
+        LabSwarm swarm = new LabSwarm(lab);
         swarm.init(leader);
         for (int i = 2; i <= 3; i++) {
-            Host manager = lab.addNewerDocker(i);
-            manager.start(Engine.DOCKER);
+            LabHost manager = lab.addNewerDocker(i);
+            manager.start(EngineKind.DOCKER);
             swarm.join(manager, "manager");
         }
-        Host worker = lab.add(4);
+        LabHost worker = lab.add(4);
         startSkep(worker);
         swarm.join(worker, "worker");
         create(leader, "web", image + ":1", "--replicas", "2", "--constraint", "node.role==worker");
@@ -220,10 +220,10 @@ class EngineSwarmTest {
         List<String> containers = worker.docker("ps", "-q", "--no-trunc").lines();
 
         leader.powerOff();
-        Host asked = swarm.otherManager(leader);
+        LabHost asked = swarm.otherManager(leader);
         Await.until(
                 "there is another leader, and the worker has found it",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> swarm.nodes(asked).values().stream().anyMatch(state -> state.equals("Ready Active Leader"))
                         && swarm.node(asked, worker).equals("Ready Active"),
                 () -> swarm.nodes(asked).toString());
@@ -234,12 +234,12 @@ class EngineSwarmTest {
 
     /** On nodes of both kinds, each of which has settings of its own under the same name. */
     @Test
-    void aServiceIsInANetworkThatEachNodeMakesForItself() {
-        Swarm swarm = new Swarm(lab);
+    void attachesServiceToNodeLocalNetwork() {
+        LabSwarm swarm = new LabSwarm(lab);
         for (int i = 1; i <= 3; i++) {
-            Host host = lab.add(i);
+            LabHost host = lab.add(i);
             if (i == 3) {
-                host.start(Engine.DOCKER);
+                host.start(EngineKind.DOCKER);
             } else {
                 host.startWithContainers();
             }
@@ -253,48 +253,48 @@ class EngineSwarmTest {
             host.docker("network", "create", "--config-only", "--subnet", subnet, "comb")
                     .expect();
         }
-        Host manager = lab.host(1);
+        LabHost manager = lab.host(1);
         manager.docker("network", "create", "--scope=swarm", "--config-from=comb", "-d=bridge", "hive")
                 .expect();
         swarm.createService(manager, "web", "--mode", "global", "--network", "hive");
         swarm.awaitRunning(manager, "web", 3);
-        for (Host host : lab.hosts()) {
+        for (LabHost host : lab.hosts()) {
             String container = host.docker("ps", "-q").expect();
             assertThat(host.docker("exec", container, "ip", "-4", "address").expect())
                     .contains(" 10.61." + host.number() + ".");
             assertThat(networks(host)).isEqualTo("hive bridge swarm");
         }
         manager.docker("service", "rm", "web").expect();
-        for (Host worker : swarm.workers()) {
-            Await.untilEquals("nothing is left at " + worker.name(), Swarm.SOON, "", () -> networks(worker));
+        for (LabHost worker : swarm.workers()) {
+            Await.untilEquals("nothing is left at " + worker.name(), LabSwarm.SOON, "", () -> networks(worker));
         }
         Await.until(
                 "the network can be removed",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> manager.docker("network", "rm", "hive").status() == 0,
                 () -> manager.docker("network", "rm", "hive").err());
         assertThat(networks(manager)).isEmpty();
     }
 
-    private static String networks(Host host) {
+    private static String networks(LabHost host) {
         return host.docker("network", "ls", "-f", "name=hive", "--format", "{{.Name}} {{.Driver}} {{.Scope}}")
                 .expect();
     }
 
     /** By a manager of Skep, on nodes of both kinds. */
     @Test
-    void anImageOfAClosedRegistryIsFetchedWithTheRightsOfWhoMadeTheService() throws Exception {
-        Host manager = lab.add(1);
+    void pullsPrivateImageWithServiceCredentials() throws Exception {
+        LabHost manager = lab.add(1);
         try (TokenRegistry closed =
                 new TokenRegistry(Files.createDirectories(lab.state().resolve("closed")), lab.net() + ".254")) {
             manager.startWithContainers("--insecure-registry", closed.address);
-            Swarm swarm = new Swarm(lab);
+            LabSwarm swarm = new LabSwarm(lab);
             swarm.init(manager);
-            Host worker = lab.add(2);
+            LabHost worker = lab.add(2);
             worker.startWithContainers("--insecure-registry", closed.address);
-            Host guest = lab.add(3);
-            guest.start(Engine.DOCKER_WITH_REGISTRY, "--insecure-registry", closed.address);
-            for (Host each : List.of(worker, guest)) {
+            LabHost guest = lab.add(3);
+            guest.start(EngineKind.DOCKER_WITH_REGISTRY, "--insecure-registry", closed.address);
+            for (LabHost each : List.of(worker, guest)) {
                 swarm.join(each, "worker");
             }
             assertThat(worker.docker("info").expect()).contains(closed.address);
@@ -311,13 +311,13 @@ class EngineSwarmTest {
             create(manager, "stranger", image + ":2", "--constraint", "node.hostname==" + worker.name());
             Await.until(
                     "who shows nothing gets nothing",
-                    Swarm.SOON,
+                    LabSwarm.SOON,
                     () -> refusals(manager).contains("unauthorized: no such bee"),
                     () -> refusals(manager));
         }
     }
 
-    private static String refusals(Host manager) {
+    private static String refusals(LabHost manager) {
         return manager.docker("service", "ps", "--no-trunc", "--format", "{{.Error}}", "stranger")
                 .out();
     }

@@ -3,10 +3,10 @@ package io.skep.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.skep.certs.CertificateRequest;
-import io.skep.certs.NodeCredentialStore;
-import io.skep.certs.NodeCredentials;
-import io.skep.certs.RootCertificateAuthority;
+import io.skep.certs.swarm.CertificateRequest;
+import io.skep.certs.swarm.NodeCredentialStore;
+import io.skep.certs.swarm.NodeCredentials;
+import io.skep.certs.swarm.RootCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Tests a Skep worker whose certificate expired while it was offline, under a Docker manager, which does not renew
  * expired certificates.
  */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class ExpiredWorkerTest {
     private final Lab lab = new Lab("expir", "10.62.2");
     private final Instant issued = Instant.now().minus(Duration.ofDays(400));
@@ -31,10 +31,10 @@ class ExpiredWorkerTest {
     }
 
     @Test
-    void itNamesTheWayBackAndThatWorks() throws Exception {
-        Swarm swarm = new Swarm(lab);
-        Host manager = lab.addNewerDocker(1);
-        manager.start(Engine.DOCKER);
+    void reportsWorkingRecoverySteps() throws Exception {
+        LabSwarm swarm = new LabSwarm(lab);
+        LabHost manager = lab.addNewerDocker(1);
+        manager.start(EngineKind.DOCKER);
         swarm.init(manager);
         Path root = Files.write(
                 lab.state().resolve("root.pem"), authority.certificatePem().toByteArray());
@@ -42,23 +42,23 @@ class ExpiredWorkerTest {
                 Files.write(lab.state().resolve("key.pem"), authority.keyPem().toByteArray());
         manager.docker("swarm", "ca", "--rotate", "--quiet", "--ca-cert=" + root, "--ca-key=" + key)
                 .expect();
-        Host worker = lab.add(2);
-        worker.start(Engine.SKEP);
+        LabHost worker = lab.add(2);
+        worker.start(EngineKind.SKEP);
         swarm.join(worker, "worker");
 
         worker.stop();
         expireCertificate(worker);
         worker.restart();
 
-        Await.until("the worker tells", Swarm.SOON, () -> state(worker).startsWith("error"), () -> state(worker));
+        Await.until("the worker tells", LabSwarm.SOON, () -> state(worker).startsWith("error"), () -> state(worker));
         assertThat(state(worker)).contains("expired on", "docker swarm leave", "docker swarm join");
         worker.docker("swarm", "leave").expect();
         swarm.join(worker, "worker");
         assertThat(state(worker)).isEqualTo("active");
     }
 
-    private void expireCertificate(Host host) throws Exception {
-        NodeCredentialStore store = new NodeCredentialStore(host.folder().resolve("data/swarm/certificates"));
+    private void expireCertificate(LabHost host) throws Exception {
+        NodeCredentialStore store = new NodeCredentialStore(host.directory().resolve("data/swarm/certificates"));
         NodeCredentials before = ((NodeCredentialStore.Stored.Ready) store.load(null)).credentials();
         CertificateRequest request = CertificateRequest.generate();
         ByteString chain =
@@ -66,7 +66,7 @@ class ExpiredWorkerTest {
         store.save(before.renewed(chain, request, issued), null);
     }
 
-    private static String state(Host host) {
+    private static String state(LabHost host) {
         return host.docker("info", "--format", "{{.Swarm.LocalNodeState}} {{.Swarm.Error}}")
                 .expect();
     }

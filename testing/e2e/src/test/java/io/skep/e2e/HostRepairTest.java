@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests that published ports recover without an operator after other programs change a host's network state. */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class HostRepairTest {
     private static final int SERVICE_PORT = 8080;
     private static final int CONTAINER_PORT = 8081;
@@ -26,7 +26,7 @@ class HostRepairTest {
         lab.close();
     }
 
-    private static boolean answers(Host host, int port) {
+    private static boolean answers(LabHost host, int port) {
         try (Socket socket = new Socket()) {
             socket.setSoTimeout(1000);
             socket.connect(new InetSocketAddress(host.address(), port), 300);
@@ -40,14 +40,14 @@ class HostRepairTest {
     private void awaitAnswers(String when) {
         Await.until(
                 "all published ports answer " + when,
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> answers(lab.host(1), SERVICE_PORT)
                         && answers(lab.host(2), SERVICE_PORT)
                         && answers(lab.host(2), CONTAINER_PORT),
                 () -> "");
     }
 
-    private static List<String> repairs(Host host) throws IOException {
+    private static List<String> repairs(LabHost host) throws IOException {
         return Files.readAllLines(host.log()).stream()
                 .filter(line -> line.contains("host network: repaired"))
                 .toList();
@@ -55,9 +55,9 @@ class HostRepairTest {
 
     @Test
     void publishedPortsSurviveChangesToTheHost() throws IOException {
-        Swarm swarm = new Swarm(lab);
-        Host entry = lab.add(1);
-        Host worker = lab.add(2);
+        LabSwarm swarm = new LabSwarm(lab);
+        LabHost entry = lab.add(1);
+        LabHost worker = lab.add(2);
         entry.startWithContainers();
         worker.startWithContainers();
         worker.load(lab.image());
@@ -88,11 +88,11 @@ class HostRepairTest {
                 "ip link delete skep-mesh",
                 "ip link delete docker_gwbridge")) {
             int before = repairs(worker).size();
-            for (Host host : lab.hosts()) {
+            for (LabHost host : lab.hosts()) {
                 host.exec("sh", "-c", damage).expect();
             }
             awaitAnswers("after " + damage);
-            for (Host host : lab.hosts()) {
+            for (LabHost host : lab.hosts()) {
                 assertThat(host.networkDifferences()).as(damage).isEmpty();
             }
             assertThat(repairs(worker)).as(damage).hasSizeGreaterThan(before);
@@ -106,7 +106,7 @@ class HostRepairTest {
     }
 
     /** Shares the cluster. The worker does not have the swarm's network until a container uses it. */
-    private static void aSwarmNetworksNameWinsOverAnIdPrefix(Host manager, Host worker) {
+    private static void aSwarmNetworksNameWinsOverAnIdPrefix(LabHost manager, LabHost worker) {
         String id = worker.docker("network", "create", "--subnet=172.30.7.0/24", "local")
                 .expect()
                 .strip();
@@ -117,7 +117,7 @@ class HostRepairTest {
         assertThat(addresses(worker, id.substring(0, 7))).contains(" 172.30.7.");
     }
 
-    private static String addresses(Host host, String network) {
+    private static String addresses(LabHost host, String network) {
         return host.docker("run", "--rm", "--network", network, "bb:1", "busybox", "ip", "-o", "address")
                 .expect();
     }

@@ -27,8 +27,8 @@ final class HttpLoad implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean ends;
 
-    HttpLoad(List<Host> hosts) {
-        for (Host host : hosts) {
+    HttpLoad(List<LabHost> hosts) {
+        for (LabHost host : hosts) {
             threads.add(Thread.ofPlatform().daemon().start(() -> {
                 while (!ends) {
                     Instant begun = Instant.now();
@@ -49,14 +49,14 @@ final class HttpLoad implements AutoCloseable {
         ends = true;
     }
 
-    void end() throws InterruptedException {
+    void stopAndJoin() throws InterruptedException {
         close();
         for (Thread thread : threads) {
             thread.join();
         }
     }
 
-    static String get(Host host, String path) throws IOException {
+    static String get(LabHost host, String path) throws IOException {
         try (Socket socket = new Socket()) {
             socket.setSoTimeout(10_000);
             socket.connect(new InetSocketAddress(host.address(), PORT), 10_000);
@@ -70,11 +70,11 @@ final class HttpLoad implements AutoCloseable {
     }
 
     /** Waits until that many servers have responded through a host, each with its own name. */
-    static void awaitServers(Host host, int count) {
+    static void awaitServers(LabHost host, int count) {
         Set<String> names = new TreeSet<>();
         Await.until(
                 count + " servers respond through " + host.name(),
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> {
                     try {
                         names.add(get(host, "/name"));

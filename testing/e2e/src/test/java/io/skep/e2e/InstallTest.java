@@ -26,7 +26,7 @@ class InstallTest {
     private static Path folder;
 
     @BeforeAll
-    static void makePackages() {
+    static void buildPackages() {
         assertThat(shell(HOME + "/bin/package --with-java --deb " + folder + "/skep.tar.gz")
                         .lines())
                 .containsExactly(folder + "/skep.tar.gz", folder + "/" + ARCHIVE, folder + "/" + PACKAGE);
@@ -35,8 +35,8 @@ class InstallTest {
     @Test
     void theDebianPackageIsInstalledUsedOverSshUpgradedAndPurged() throws IOException {
         try (Lab lab = new Lab("deb", "10.62.3")) {
-            DebianBoard board = new DebianBoard(lab);
-            Files.copy(folder.resolve(PACKAGE), board.folder().resolve("skep.deb"));
+            DebianHost board = new DebianHost(lab);
+            Files.copy(folder.resolve(PACKAGE), board.directory().resolve("skep.deb"));
             assertThat(board.shell("dpkg --install skep.deb 2>&1").expect()).doesNotContain("skep: ");
             assertThat(board.shell("systemctl is-enabled skepd.{socket,service}; systemctl is-active skepd")
                             .lines())
@@ -68,16 +68,16 @@ class InstallTest {
                                     "ls -d /usr/lib/skep /usr/bin/{skep*,docker} /etc/skep/* /etc/systemd/system/*/skep*")
                             .out())
                     .isEmpty();
-            assertThat(board.folder().resolve("data")).isNotEmptyDirectory();
+            assertThat(board.directory().resolve("data")).isNotEmptyDirectory();
         }
     }
 
-    private static void warningsHaveTheirPriorityInTheJournal(DebianBoard board) {
+    private static void warningsHaveTheirPriorityInTheJournal(DebianHost board) {
         board.shell("echo { >/etc/skep/daemon.json; systemctl reload skepd").expect();
         String warnings = "journalctl -u skepd -p warning -o cat";
         Await.until(
                 "the journal has the warning",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> board.shell(warnings).out().contains("level=warning msg=\"configuration not reloaded"),
                 () -> board.shell("journalctl -u skepd").out());
         assertThat(board.shell(warnings).out()).doesNotContain("level=info", "<4>");
@@ -85,7 +85,7 @@ class InstallTest {
     }
 
     /** A real shutdown, which a unit that stops after skepd holds up until it is cancelled. */
-    private static void aShutdownStopsContainersAndTheNextStartBringsThemBack(DebianBoard board) {
+    private static void aShutdownStopsContainersAndTheNextStartBringsThemBack(DebianHost board) {
         String script = "trap 'sleep 0.5; echo flushed; exit 0' USR1; echo up; httpd -f -h /etc & wait";
         board.docker(
                         "run",
@@ -100,7 +100,7 @@ class InstallTest {
                         script)
                 .expect();
         Await.untilEquals(
-                "db runs", Swarm.SOON, "up", () -> board.docker("logs", "db").expect());
+                "db runs", LabSwarm.SOON, "up", () -> board.docker("logs", "db").expect());
         board.shell("""
                 systemd-run --unit=hold -p Before=skepd.service -p RemainAfterExit=yes -p ExecStop='/bin/sleep 600' true
                 printf '[Unit]\\nDefaultDependencies=no\\nRequires=shutdown.target' >/run/systemd/system/off.target
@@ -108,7 +108,7 @@ class InstallTest {
                 """).expect();
         Await.untilEquals(
                 "skepd has stopped",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 "inactive\n",
                 () -> board.shell("systemctl is-active skepd").out());
         assertThat(board.shell("pgrep -a httpd").out()).isEmpty();
@@ -116,12 +116,12 @@ class InstallTest {
                 .expect();
         Await.untilEquals(
                 "db runs again",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 "up\nflushed\nup",
                 () -> board.docker("logs", "db").expect());
     }
 
-    private static void upgradeKeepsContainersAndSettings(DebianBoard board) {
+    private static void upgradeKeepsContainersAndSettings(DebianHost board) {
         board.docker("run", "-d", "--name=web", "-p=8080:80", "bb:1", "httpd", "-f", "-h", "/etc")
                 .expect();
         String state = "--format={{.State.Status}} {{.State.Pid}} {{.State.StartedAt}}";
@@ -152,7 +152,7 @@ class InstallTest {
     }
 
     @Test
-    void archiveAndCertificatesMakeAManagerThatServesItsClient() throws Exception {
+    void installsManagerFromArchiveWithCertificates() throws Exception {
         // It has Java inside; what follows runs with that.
         Path archive = folder.resolve(ARCHIVE);
         shell("tar -xz <" + archive);

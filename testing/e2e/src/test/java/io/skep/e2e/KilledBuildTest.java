@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests recovery after the daemon is killed during a RUN step. */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class KilledBuildTest {
     private final Lab lab = new Lab("kill", "10.87.8");
-    private final Host host = lab.add(1);
+    private final LabHost host = lab.add(1);
 
     @AfterEach
     void close() {
@@ -24,7 +24,7 @@ class KilledBuildTest {
     }
 
     @Test
-    void leavesNothingButItsCacheAndIsBuiltAgain() throws Exception {
+    void leavesOnlyBuildCacheAndRebuilds() throws Exception {
         lab.installBuildx();
         host.startWithContainers();
         host.load(lab.image());
@@ -41,7 +41,7 @@ class KilledBuildTest {
         Thread.ofVirtual().start(cutOff);
         Await.until(
                 "the program runs",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> host.containerd("tasks", "ls").toString().contains("RUNNING"),
                 () -> held().toString());
         assertThat(held()).allSatisfy((kind, all) -> assertThat(all).as(kind).isNotEmpty());
@@ -54,7 +54,7 @@ class KilledBuildTest {
         assertThat(host.docker("images", "-aq").lines()).containsExactlyInAnyOrderElementsOf(images);
         Await.until(
                 "all is taken back",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> held().values().stream().allMatch(List::isEmpty),
                 () -> held().toString());
         Shell.Result again = build(context, 0);

@@ -23,7 +23,7 @@ final class Lab implements AutoCloseable {
     private final String net;
     private final String cli;
     private final Path state;
-    private final Map<Integer, Host> hosts = new TreeMap<>();
+    private final Map<Integer, LabHost> hosts = new TreeMap<>();
 
     /**
      * Makes a lab.
@@ -46,7 +46,7 @@ final class Lab implements AutoCloseable {
     }
 
     /** Returns the labs that are not closed yet. */
-    static List<Lab> open() {
+    static List<Lab> openLabs() {
         return List.copyOf(OPEN);
     }
 
@@ -70,20 +70,20 @@ final class Lab implements AutoCloseable {
         return cli;
     }
 
-    Host add(int number, String... options) {
+    LabHost add(int number, String... options) {
         List<String> command = new ArrayList<>(List.of("add", String.valueOf(number)));
         command.addAll(List.of(options));
         hosts(command.toArray(String[]::new));
-        return hosts.computeIfAbsent(number, key -> new Host(this, key));
+        return hosts.computeIfAbsent(number, key -> new LabHost(this, key));
     }
 
     /** Adds a host that runs the newer Docker which {@code bin/test} fetched, beside Debian 12's on the other hosts. */
-    Host addNewerDocker(int number) {
+    LabHost addNewerDocker(int number) {
         return add(number, "--root", newerDebian());
     }
 
     /** Adds a host for Skep among the newer programs of that Debian: containerd 2, runc, nftables. */
-    Host addNewerDebian(int number) {
+    LabHost addNewerDebian(int number) {
         return add(
                 number, "--root", newerDebian(), "--with", HOME.toString(), "--with", System.getProperty("java.home"));
     }
@@ -96,17 +96,17 @@ final class Lab implements AutoCloseable {
         return root.toString();
     }
 
-    Host host(int number) {
-        Host host = hosts.get(number);
+    LabHost host(int number) {
+        LabHost host = hosts.get(number);
         if (host == null) {
             throw new IllegalArgumentException("there is no host " + number);
         }
         return host;
     }
 
-    List<Host> hosts() {
+    List<LabHost> hosts() {
         return hosts.values().stream()
-                .sorted(Comparator.comparingInt(Host::number))
+                .sorted(Comparator.comparingInt(LabHost::number))
                 .toList();
     }
 
@@ -129,7 +129,7 @@ final class Lab implements AutoCloseable {
         return file;
     }
 
-    /** Gives the command line its plugin, so that it builds through the door of BuildKit. */
+    /** Gives the command line its plugin, so that it builds through the door of BuildKitServer. */
     void installBuildx() throws IOException {
         Path plugins = Files.createDirectories(state().resolve("docker-config/cli-plugins"));
         Files.createSymbolicLink(plugins.resolve("docker-buildx"), buildx());
@@ -150,16 +150,16 @@ final class Lab implements AutoCloseable {
     }
 
     /** Switches hosts off, all at the same moment; what was not synced to their disks is lost. */
-    void losePower(List<Host> of) {
+    void losePower(List<LabHost> of) {
         onDisks("powerloss", of);
     }
 
     /** Makes the disks of hosts fail for good; after {@link #losePower} and power on they work again. */
-    void loseDisks(List<Host> of) {
+    void failDisks(List<LabHost> of) {
         onDisks("diskloss", of);
     }
 
-    private void onDisks(String verb, List<Host> of) {
+    private void onDisks(String verb, List<LabHost> of) {
         List<String> command = new ArrayList<>(List.of(verb));
         of.forEach(host -> command.add(String.valueOf(host.number())));
         hosts(command.toArray(String[]::new));
@@ -169,7 +169,7 @@ final class Lab implements AutoCloseable {
     public void close() {
         OPEN.remove(this);
         String differences =
-                hosts.values().parallelStream().map(Host::networkDifferences).collect(Collectors.joining());
+                hosts.values().parallelStream().map(LabHost::networkDifferences).collect(Collectors.joining());
         hosts("down");
         hosts("check");
         Shell.run("rm", "-rf", state.toString()).expect();

@@ -1,6 +1,6 @@
 package io.skep.e2e;
 
-import io.skep.e2e.Operation.Outcome;
+import io.skep.e2e.RegisterOperation.Outcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -28,24 +28,24 @@ final class Linearizability {
     /** Sets of placed operations that are remembered before the search gives up, which counts as a failure. */
     private static final int REMEMBERED_MAX = 2_000_000;
 
-    private record Reached(BitSet placed, String state) {}
+    private record SearchState(BitSet placed, String state) {}
 
-    private record Placed(Point call, String before) {}
+    private record LinearizedCall(HistoryEvent call, String before) {}
 
     /** An invocation or response in the list of operations that are not linearized yet. */
-    private static final class Point {
+    private static final class HistoryEvent {
         private final int number;
         private final boolean begins;
         private final long nanos;
 
-        private @Nullable Point previous;
+        private @Nullable HistoryEvent previous;
 
-        private @Nullable Point next;
+        private @Nullable HistoryEvent next;
 
         /** The end of an operation that began here; null when its outcome is unknown. */
-        private @Nullable Point end;
+        private @Nullable HistoryEvent end;
 
-        private Point(int number, boolean begins, long nanos) {
+        private HistoryEvent(int number, boolean begins, long nanos) {
             this.number = number;
             this.begins = begins;
             this.nanos = nanos;
@@ -73,31 +73,32 @@ final class Linearizability {
     private Linearizability() {}
 
     /** Returns null when the history is linearizable, else why it is not. Operations may come in any order. */
-    static @Nullable String violation(List<Operation> history) {
+    static @Nullable String violation(List<RegisterOperation> history) {
         String versions = violationOfVersions(history);
         return versions != null ? versions : search(history);
     }
 
-    private static @Nullable String violationOfVersions(List<Operation> history) {
-        Map<String, Operation> byValue = new HashMap<>();
-        Map<Long, Operation> byVersion = new HashMap<>();
-        for (Operation operation : history) {
-            if (operation.action() != Operation.Action.READ || operation.value().isEmpty()) {
+    private static @Nullable String violationOfVersions(List<RegisterOperation> history) {
+        Map<String, RegisterOperation> byValue = new HashMap<>();
+        Map<Long, RegisterOperation> byVersion = new HashMap<>();
+        for (RegisterOperation operation : history) {
+            if (operation.action() != RegisterOperation.Action.READ
+                    || operation.value().isEmpty()) {
                 continue;
             }
-            Operation same = byValue.putIfAbsent(operation.value(), operation);
+            RegisterOperation same = byValue.putIfAbsent(operation.value(), operation);
             if (same != null && same.version() != operation.version()) {
                 return "a value was written twice: it was read under two versions:\n" + same + "\n" + operation;
             }
-            Operation twin = byVersion.putIfAbsent(operation.version(), operation);
+            RegisterOperation twin = byVersion.putIfAbsent(operation.version(), operation);
             if (twin != null && !twin.value().equals(operation.value())) {
                 return "two values were read under one version:\n" + twin + "\n" + operation;
             }
         }
-        for (Operation swap : history) {
-            Operation before = byValue.get(swap.expected());
-            Operation after = byValue.get(swap.value());
-            if (swap.action() == Operation.Action.SWAP
+        for (RegisterOperation swap : history) {
+            RegisterOperation before = byValue.get(swap.expected());
+            RegisterOperation after = byValue.get(swap.value());
+            if (swap.action() == RegisterOperation.Action.SWAP
                     && before != null
                     && after != null
                     && after.version() <= before.version()) {
@@ -107,28 +108,28 @@ final class Linearizability {
         return null;
     }
 
-    private static @Nullable String search(List<Operation> history) {
+    private static @Nullable String search(List<RegisterOperation> history) {
         int open = 0;
-        Point head = new Point(-1, false, Long.MIN_VALUE);
-        Point last = head;
-        for (Point point : points(history)) {
+        HistoryEvent head = new HistoryEvent(-1, false, Long.MIN_VALUE);
+        HistoryEvent last = head;
+        for (HistoryEvent point : points(history)) {
             last.next = point;
             point.previous = last;
             last = point;
             open += point.begins ? 0 : 1;
         }
-        Set<Reached> remembered = new HashSet<>();
-        ArrayDeque<Placed> placed = new ArrayDeque<>();
+        Set<SearchState> remembered = new HashSet<>();
+        ArrayDeque<LinearizedCall> placed = new ArrayDeque<>();
         BitSet set = new BitSet(history.size());
-        String state = Operation.ABSENT;
-        Furthest furthest = new Furthest(List.of(), state, null);
-        Point point = head.next;
+        String state = RegisterOperation.ABSENT;
+        LongestPrefix furthest = new LongestPrefix(List.of(), state, null);
+        HistoryEvent point = head.next;
         while (open > 0) {
             if (point != null && point.begins) {
-                Operation operation = history.get(point.number);
+                RegisterOperation operation = history.get(point.number);
                 String after = operation.apply(state);
                 if (after != null && remember(remembered, set, point.number, after)) {
-                    placed.push(new Placed(point, state));
+                    placed.push(new LinearizedCall(point, state));
                     set.set(point.number);
                     state = after;
                     point.unlink();
@@ -146,7 +147,7 @@ final class Linearizability {
                 continue;
             }
             if (placed.size() >= furthest.placed().size()) {
-                furthest = new Furthest(
+                furthest = new LongestPrefix(
                         placed.reversed().stream()
                                 .map(each -> history.get(each.call().number))
                                 .toList(),
@@ -156,7 +157,7 @@ final class Linearizability {
             if (placed.isEmpty()) {
                 return furthest.explanation();
             }
-            Placed undone = placed.pop();
+            LinearizedCall undone = placed.pop();
             state = undone.before();
             set.clear(undone.call().number);
             if (undone.call().end != null) {
@@ -169,25 +170,26 @@ final class Linearizability {
         return null;
     }
 
-    private static boolean remember(Set<Reached> remembered, BitSet set, int number, String state) {
+    private static boolean remember(Set<SearchState> remembered, BitSet set, int number, String state) {
         BitSet with = (BitSet) set.clone();
         with.set(number);
-        return remembered.add(new Reached(with, state));
+        return remembered.add(new SearchState(with, state));
     }
 
     /** Begins and ends in their order; at the same time begins come first, for such operations overlap. */
-    private static List<Point> points(List<Operation> history) {
-        List<Point> points = new ArrayList<>();
+    private static List<HistoryEvent> points(List<RegisterOperation> history) {
+        List<HistoryEvent> points = new ArrayList<>();
         for (int i = 0; i < history.size(); i++) {
-            Operation operation = history.get(i);
-            Point begin = new Point(i, true, operation.begin());
+            RegisterOperation operation = history.get(i);
+            HistoryEvent begin = new HistoryEvent(i, true, operation.begin());
             points.add(begin);
             if (operation.outcome() != Outcome.UNKNOWN) {
-                begin.end = new Point(i, false, operation.end());
+                begin.end = new HistoryEvent(i, false, operation.end());
                 points.add(begin.end);
             }
         }
-        points.sort(Comparator.comparingLong((Point point) -> point.nanos).thenComparing(point -> !point.begins));
+        points.sort(
+                Comparator.comparingLong((HistoryEvent point) -> point.nanos).thenComparing(point -> !point.begins));
         return points;
     }
 
@@ -195,8 +197,10 @@ final class Linearizability {
      * The longest linearization found, the resulting state, and the operation that cannot be linearized before its
      * response.
      */
-    private record Furthest(
-            List<Operation> placed, String state, @Nullable Operation stuck) {
+    private record LongestPrefix(
+            List<RegisterOperation> placed,
+            String state,
+            @Nullable RegisterOperation stuck) {
         String explanation() {
             StringBuilder text = new StringBuilder(
                     "no order of the operations explains what was seen. The longest" + " that was found ends so:\n");

@@ -2,8 +2,8 @@ package io.skep.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.Operation.Action;
-import io.skep.e2e.Operation.Outcome;
+import io.skep.e2e.RegisterOperation.Action;
+import io.skep.e2e.RegisterOperation.Outcome;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -18,11 +18,11 @@ import org.junit.jupiter.api.Test;
 class LinearizabilityTest {
     private static final long NEVER = Long.MAX_VALUE;
 
-    private final List<Operation> history = new ArrayList<>();
+    private final List<RegisterOperation> history = new ArrayList<>();
 
     private void add(Action action, String expected, String value, long begin, long end, Outcome outcome) {
         long version = action == Action.READ && !value.isEmpty() ? 100 + Math.abs((long) value.hashCode()) : 0;
-        history.add(new Operation(1, 1, action, expected, value, version, begin, end, outcome));
+        history.add(new RegisterOperation(1, 1, action, expected, value, version, begin, end, outcome));
     }
 
     private void create(String value, long begin, long end) {
@@ -46,7 +46,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void acceptsOneAfterTheOther() {
+    void acceptsSequentialHistory() {
         read("", 0, 1);
         create("a.1", 2, 3);
         read("a.1", 4, 5);
@@ -60,7 +60,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void acceptsEitherValueWhileAWriteRuns() {
+    void acceptsEitherValueDuringWrite() {
         create("a.1", 0, 1);
         swap("a.1", "a.2", 2, 10);
         read("a.1", 3, 4);
@@ -69,7 +69,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void refusesAStaleRead() {
+    void rejectsStaleRead() {
         create("a.1", 0, 1);
         swap("a.1", "a.2", 2, 3);
         read("a.1", 4, 5);
@@ -77,7 +77,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void refusesToGoBackWhileAWriteRuns() {
+    void rejectsOldValueAfterNewDuringWrite() {
         create("a.1", 0, 1);
         swap("a.1", "a.2", 2, 10);
         read("a.2", 3, 4);
@@ -86,7 +86,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void refusesALostWrite() {
+    void rejectsLostWrite() {
         create("a.1", 0, 1);
         swap("a.1", "a.2", 2, 3);
         swap("a.1", "a.3", 4, 5);
@@ -94,42 +94,42 @@ class LinearizabilityTest {
     }
 
     @Test
-    void refusesALostCreation() {
+    void rejectsLostCreate() {
         create("a.1", 0, 1);
         read("", 2, 3);
         assertViolation("what cannot follow");
     }
 
     @Test
-    void refusesTwoCreationsOfOneName() {
+    void rejectsDuplicateCreate() {
         create("a.1", 0, 10);
         create("b.1", 1, 9);
         assertViolation("what cannot follow");
     }
 
     @Test
-    void refusesAWriteThatHappensTwice() {
+    void rejectsWriteAppliedTwice() {
         create("a.1", 0, 1);
-        history.add(new Operation(1, 1, Action.READ, "", "a.1", 7, 2, 3, Outcome.DONE));
-        history.add(new Operation(1, 1, Action.READ, "", "a.1", 8, 4, 5, Outcome.DONE));
+        history.add(new RegisterOperation(1, 1, Action.READ, "", "a.1", 7, 2, 3, Outcome.DONE));
+        history.add(new RegisterOperation(1, 1, Action.READ, "", "a.1", 8, 4, 5, Outcome.DONE));
         assertViolation("a value was written twice");
     }
 
     @Test
-    void refusesTwoValuesOfOneVersion() {
+    void rejectsTwoValuesForOneVersion() {
         create("a.1", 0, 1);
-        history.add(new Operation(1, 1, Action.READ, "", "a.1", 7, 2, 3, Outcome.DONE));
+        history.add(new RegisterOperation(1, 1, Action.READ, "", "a.1", 7, 2, 3, Outcome.DONE));
         swap("a.1", "a.2", 4, 5);
-        history.add(new Operation(1, 1, Action.READ, "", "a.2", 7, 6, 7, Outcome.DONE));
+        history.add(new RegisterOperation(1, 1, Action.READ, "", "a.2", 7, 6, 7, Outcome.DONE));
         assertViolation("two values were read under one version");
     }
 
     @Test
-    void refusesAVersionThatGoesBack() {
+    void rejectsDecreasingVersion() {
         create("a.1", 0, 1);
-        history.add(new Operation(1, 1, Action.READ, "", "a.1", 7, 2, 3, Outcome.DONE));
+        history.add(new RegisterOperation(1, 1, Action.READ, "", "a.1", 7, 2, 3, Outcome.DONE));
         swap("a.1", "a.2", 4, 5);
-        history.add(new Operation(1, 1, Action.READ, "", "a.2", 6, 6, 7, Outcome.DONE));
+        history.add(new RegisterOperation(1, 1, Action.READ, "", "a.2", 6, 6, 7, Outcome.DONE));
         assertViolation("a version went back");
     }
 
@@ -154,7 +154,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void aRefusalNeedsItsReason() {
+    void rejectsUnjustifiedFailure() {
         create("a.1", 0, 1);
         add(Action.SWAP, "a.1", "a.2", 2, 3, Outcome.REFUSED);
         assertViolation("what cannot follow");
@@ -184,16 +184,16 @@ class LinearizabilityTest {
     }
 
     @Property(seed = "1")
-    void acceptsWhateverARegisterDid(@ForAll long seed) {
+    void acceptsAnyHistoryOfCorrectRegister(@ForAll long seed) {
         assertThat(Linearizability.violation(recorded(new Random(seed), 200, 5)))
                 .isNull();
     }
 
     @Property(seed = "1")
-    void refusesAReadOfWhatWasReplacedLongAgo(@ForAll long seed) {
+    void rejectsReadOfLongOverwrittenValue(@ForAll long seed) {
         Random random = new Random(seed);
-        List<Operation> real = recorded(random, 120, 4);
-        List<Operation> reads = real.stream()
+        List<RegisterOperation> real = recorded(random, 120, 4);
+        List<RegisterOperation> reads = real.stream()
                 .filter(operation -> operation.action() == Action.READ
                         && !operation.value().isEmpty()
                         && real.stream()
@@ -204,29 +204,30 @@ class LinearizabilityTest {
         if (reads.isEmpty()) {
             return;
         }
-        Operation old = reads.get(random.nextInt(reads.size()));
+        RegisterOperation old = reads.get(random.nextInt(reads.size()));
         long end = real.stream()
                         .mapToLong(operation -> operation.outcome() == Outcome.UNKNOWN ? 0 : operation.end())
                         .max()
                         .orElseThrow()
                 + 1;
-        List<Operation> planted = new ArrayList<>(real);
-        planted.add(new Operation(9, 1, Action.READ, "", old.value(), old.version(), end, end + 1, Outcome.DONE));
+        List<RegisterOperation> planted = new ArrayList<>(real);
+        planted.add(
+                new RegisterOperation(9, 1, Action.READ, "", old.value(), old.version(), end, end + 1, Outcome.DONE));
         assertThat(Linearizability.violation(planted)).isNotNull();
     }
 
     @Property(tries = 3000, seed = "1")
-    void agreesWithTryingAllOrders(@ForAll long seed) {
+    void agreesWithBruteForce(@ForAll long seed) {
         Random random = new Random(seed);
-        List<Operation> some = random.nextBoolean() ? recorded(random, 6, 3) : arbitrary(random, 6);
+        List<RegisterOperation> some = random.nextBoolean() ? recorded(random, 6, 3) : arbitrary(random, 6);
         if (random.nextInt(3) == 0 && !some.isEmpty()) {
             // Something that happened, told as if at another time.
             int index = random.nextInt(some.size());
-            Operation moved = some.get(index);
+            RegisterOperation moved = some.get(index);
             long begin = random.nextInt(40);
             some.set(
                     index,
-                    new Operation(
+                    new RegisterOperation(
                             moved.client(),
                             moved.manager(),
                             moved.action(),
@@ -239,18 +240,18 @@ class LinearizabilityTest {
         }
         String found = Linearizability.violation(some);
         if (found == null || found.startsWith("no order")) {
-            assertThat(found == null).isEqualTo(someOrderFits(some, new ArrayList<>(), Operation.ABSENT));
+            assertThat(found == null).isEqualTo(someOrderFits(some, new ArrayList<>(), RegisterOperation.ABSENT));
         }
     }
 
     /** Whether the rest of the operations can follow in some order, each after all that ended before it began. */
-    private static boolean someOrderFits(List<Operation> all, List<Operation> placed, String state) {
-        List<Operation> left = new ArrayList<>(all);
+    private static boolean someOrderFits(List<RegisterOperation> all, List<RegisterOperation> placed, String state) {
+        List<RegisterOperation> left = new ArrayList<>(all);
         placed.forEach(left::remove);
         if (left.stream().allMatch(operation -> operation.outcome() == Outcome.UNKNOWN)) {
             return true;
         }
-        for (Operation next : left) {
+        for (RegisterOperation next : left) {
             boolean tooEarly =
                     left.stream().anyMatch(other -> other.outcome() != Outcome.UNKNOWN && other.end() < next.begin());
             String after = tooEarly ? null : next.apply(state);
@@ -266,8 +267,8 @@ class LinearizabilityTest {
     }
 
     /** Records what clients see of a real register: effects at instants between begin and end. */
-    private static List<Operation> recorded(Random random, int count, int clients) {
-        List<Operation> operations = new ArrayList<>();
+    private static List<RegisterOperation> recorded(Random random, int count, int clients) {
+        List<RegisterOperation> operations = new ArrayList<>();
         long[] free = new long[clients];
         List<long[]> effects = new ArrayList<>(); // instant, begin, end, client, unknown
         for (int i = 0; i < count; i++) {
@@ -281,7 +282,7 @@ class LinearizabilityTest {
         }
         Collections.shuffle(effects, random);
         effects.sort((a, b) -> Long.compare(a[0], b[0]));
-        String state = Operation.ABSENT;
+        String state = RegisterOperation.ABSENT;
         long version = 0;
         List<String> seen = new ArrayList<>(List.of("x.0"));
         for (int i = 0; i < effects.size(); i++) {
@@ -291,12 +292,12 @@ class LinearizabilityTest {
             boolean lost = effect[4] == 1 && random.nextBoolean();
             String expected = switch (action) {
                 case SWAP -> guess;
-                case REMOVE -> Operation.incarnation(guess);
+                case REMOVE -> RegisterOperation.incarnation(guess);
                 default -> "";
             };
             String value = switch (action) {
                 case CREATE -> "n" + i + "." + i;
-                case SWAP -> Operation.incarnation(guess) + "." + i;
+                case SWAP -> RegisterOperation.incarnation(guess) + "." + i;
                 case READ -> state;
                 case REMOVE -> "";
             };
@@ -306,7 +307,7 @@ class LinearizabilityTest {
                 value = state;
             }
             boolean unknown = effect[4] == 1 && action != Action.READ;
-            Operation wanted = new Operation(
+            RegisterOperation wanted = new RegisterOperation(
                     (int) effect[3],
                     1,
                     action,
@@ -326,7 +327,7 @@ class LinearizabilityTest {
             if (action == Action.READ && effect[4] == 1) {
                 continue; // its instant may be outside of its time
             }
-            operations.add(new Operation(
+            operations.add(new RegisterOperation(
                     wanted.client(),
                     1,
                     action,
@@ -341,8 +342,8 @@ class LinearizabilityTest {
         return operations;
     }
 
-    private static List<Operation> arbitrary(Random random, int count) {
-        List<Operation> operations = new ArrayList<>();
+    private static List<RegisterOperation> arbitrary(Random random, int count) {
+        List<RegisterOperation> operations = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Action action = List.of(Action.values()).get(random.nextInt(4));
             String some = random.nextInt(4) == 0 ? "" : "a." + random.nextInt(count);
@@ -360,7 +361,7 @@ class LinearizabilityTest {
                 case REMOVE -> "";
                 default -> "a." + i;
             };
-            operations.add(new Operation(
+            operations.add(new RegisterOperation(
                     i,
                     1,
                     action,

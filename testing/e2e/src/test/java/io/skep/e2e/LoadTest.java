@@ -19,11 +19,11 @@ class LoadTest {
 
     @ParameterizedTest
     @EnumSource(names = {"SKEP", "DOCKER"})
-    void agentsThatRunNothingAreTakenForWorkers(Engine managers) throws Exception {
+    void simulatedAgentsJoinAsWorkers(EngineKind managers) throws Exception {
         try (Lab lab = new Lab("load", "10.95.6")) {
-            Host manager = lab.add(1);
+            LabHost manager = lab.add(1);
             manager.start(managers);
-            Swarm swarm = new Swarm(lab);
+            LabSwarm swarm = new LabSwarm(lab);
             swarm.init(manager, "--availability", "drain");
             Path results = lab.state().resolve("results");
 
@@ -38,7 +38,7 @@ class LoadTest {
                     "--start-millis=30",
                     "--stop-millis=10",
                     "--manager-pid=" + lab.hosts("pid", "1"),
-                    "--manager-log=" + manager.folder().resolve("data/swarm/raft"),
+                    "--manager-log=" + manager.directory().resolve("data/swarm/raft"),
                     "--timeout-seconds=60",
                     "--json=" + results);
 

@@ -24,7 +24,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void upCreatesAClusterThatItsPrintedSettingsReachAndDownRemovesIt() {
+    void upCreatesReachableClusterAndDownRemovesIt() {
         Shell.Result down;
         try {
             String report = skep("up").expect();

@@ -21,7 +21,7 @@ final class ManualCluster implements AutoCloseable {
     private final Lab lab = new Lab("manual", "10.93.41");
 
     void start() throws IOException {
-        var _ = Engine.skepd();
+        var _ = EngineKind.skepd();
         Path ssh = Files.createDirectories(lab.state().resolve("ssh"));
         Shell.run("bash", "-ec", """
                 cd "$0"
@@ -31,8 +31,8 @@ final class ManualCluster implements AutoCloseable {
                 echo "* $(cat key.pub)" >known_hosts
                 """, ssh.toString(), SSHD.toString()).expect();
         lab.installBuildx();
-        Host oak = add(1, "oak");
-        Host worker = add(2, "pi-4");
+        LabHost oak = add(1, "oak");
+        LabHost worker = add(2, "pi-4");
         add(3, "ash");
         oak.exec("bash", "-ec", """
                 cd "$0"
@@ -46,11 +46,11 @@ final class ManualCluster implements AutoCloseable {
                 """, lab.state().toString()).expect();
         oak.startWithContainers(List.of(SCRIPTS.resolve("supervise").toString()));
         oak.load(lab.image());
-        worker.start(Engine.SKEP);
+        worker.start(EngineKind.SKEP);
     }
 
-    private Host add(int number, String name) {
-        Host host = lab.add(number);
+    private LabHost add(int number, String name) {
+        LabHost host = lab.add(number);
         host.exec(
                         SCRIPTS.resolve("host").toString(),
                         name,

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs the examples of README.md and docs/, and every subcommand of {@code skep}, against a real cluster. The variable
  * {@code SKEP_MANUAL_PAGE} selects pages, as in {@code SKEP_MANUAL_PAGE=access.md,README.md}.
  */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ManualTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Tests reachability through the routing mesh, and the conditions that nodes report when a port or a data path is
  * unusable.
  */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class MeshPathsTest {
     private static final String IMAGE = "perl:1";
     private static final String WEB = """
@@ -36,7 +36,7 @@ class MeshPathsTest {
             """;
 
     private final Lab lab = new Lab("mesh", "10.91.9");
-    private final Swarm swarm = new Swarm(lab);
+    private final LabSwarm swarm = new LabSwarm(lab);
 
     @AfterEach
     void close() {
@@ -44,9 +44,9 @@ class MeshPathsTest {
     }
 
     @Test
-    void publishedPortsAnswerEverywhereAndFaultsAreReported() throws IOException {
-        Host manager = lab.add(1);
-        Host worker = lab.add(2);
+    void publishedPortsRespondOnAllNodesAndFaultsAreReported() throws IOException {
+        LabHost manager = lab.add(1);
+        LabHost worker = lab.add(2);
         manager.startWithContainers();
         worker.startWithContainers();
         manager.load(lab.image(IMAGE, List.of("/usr/bin/perl")));
@@ -55,7 +55,7 @@ class MeshPathsTest {
         // First, as nodes take their time to report it. The worker's session is an established connection.
         Await.untilEquals(
                 "both nodes are ready",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 List.of("Ready", "Ready"),
                 () -> manager.docker("node", "ls", "--format", "{{.Status}}").lines());
         nft(
@@ -83,7 +83,7 @@ class MeshPathsTest {
         aBlockedPathIsReported(manager, worker);
     }
 
-    private static void nft(Host host, String commands) {
+    private static void nft(LabHost host, String commands) {
         host.exec("nft", commands).expect();
     }
 
@@ -95,19 +95,19 @@ class MeshPathsTest {
         lab.host(1).docker(all.toArray(String[]::new)).expect();
     }
 
-    private static String container(Host host, String service) {
+    private static String container(LabHost host, String service) {
         return host.docker("ps", "-q", "--filter", "name=" + service + ".1").expect();
     }
 
-    private static void awaitPage(Host from, String url, String page) {
+    private static void awaitPage(LabHost from, String url, String page) {
         Await.untilEquals(
                 url + " answers",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 page,
                 () -> from.exec("curl", "-sm2", url).out().strip());
     }
 
-    private static void tasksReachPublishedPortsOnly(Host manager, Host worker) {
+    private static void tasksReachPublishedPortsOnly(LabHost manager, LabHost worker) {
         awaitPage(worker, worker.address() + ":8080", "shop");
         String blog = container(manager, "blog");
         String fetch = "for url in %1$s:8080 %1$s:8090 %2$s:8080; do timeout 20 wget -qO- http://$url; done"
@@ -131,7 +131,7 @@ class MeshPathsTest {
                         .expect());
     }
 
-    private static void aPortConflictIsLimitedToItsNode(Host manager, Host worker) {
+    private static void aPortConflictIsLimitedToItsNode(LabHost manager, LabHost worker) {
         awaitPage(worker, worker.address() + ":9100", "shop");
         awaitReport(manager, "why", "shop", "port 9100/tcp of service shop", "busybox (process ");
         manager.exec("sh", "-c", "kill $(cat /run/holder.pid)").expect();
@@ -139,23 +139,23 @@ class MeshPathsTest {
         assertThat(manager.docker("info").err()).doesNotContain("9100");
     }
 
-    private static void awaitReport(Host host, String command, String argument, String... parts) {
+    private static void awaitReport(LabHost host, String command, String argument, String... parts) {
         Await.until(
                 "skep " + command + " reports " + parts[0],
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> List.of(parts).stream()
                         .allMatch(host.skep(command, argument).out()::contains),
                 () -> host.skep(command, argument).out());
     }
 
-    private static void udpFlowsFollowAnUpdate(Host manager, Host worker) throws IOException {
+    private static void udpFlowsFollowAnUpdate(LabHost manager, LabHost worker) throws IOException {
         try (DatagramSocket direct = new DatagramSocket();
                 DatagramSocket forwarded = new DatagramSocket();
                 DatagramSocket hostMode = new DatagramSocket()) {
             for (String version : List.of("1", "2")) {
                 Await.untilEquals(
                         "version " + version + " answers",
-                        Swarm.SOON,
+                        LabSwarm.SOON,
                         version.repeat(3),
                         () -> ask(direct, manager, 5000) + ask(forwarded, worker, 5000) + ask(hostMode, manager, 5001));
                 if (version.equals("1")) {
@@ -166,7 +166,7 @@ class MeshPathsTest {
         }
     }
 
-    private static String ask(DatagramSocket socket, Host host, int port) {
+    private static String ask(DatagramSocket socket, LabHost host, int port) {
         try {
             socket.setSoTimeout(50);
             socket.send(new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral(host.address()), port));
@@ -180,7 +180,7 @@ class MeshPathsTest {
         }
     }
 
-    private static void aBlockedPathIsReported(Host manager, Host worker) throws IOException {
+    private static void aBlockedPathIsReported(LabHost manager, LabHost worker) throws IOException {
         String blocked = "this node and " + manager.address() + " is blocked on 2377/tcp (cluster management)";
         Await.until(
                 "the worker reports the path",

@@ -73,16 +73,16 @@ final class Nemesis {
     }
 
     /** An active fault and the action that heals it. */
-    private record Broken(Fault fault, List<Host> victims, Runnable mend) {}
+    private record ActiveFault(Fault fault, List<LabHost> victims, Runnable heal) {}
 
     /** One direction of the network link between two hosts. */
-    private record Link(Host at, Host from) {}
+    private record Link(LabHost at, LabHost from) {}
 
     /** Records whether, from a point in time, a majority of managers was unaffected by faults or had recovered. */
     record Health(long nanos, boolean majority) {}
 
-    private final List<Host> hosts;
-    private final Map<Host, String> addresses = new HashMap<>();
+    private final List<LabHost> hosts;
+    private final Map<LabHost, String> addresses = new HashMap<>();
     private final Lab lab;
     private final Random random;
     private final Consumer<String> timeline;
@@ -90,7 +90,7 @@ final class Nemesis {
     private final List<Health> health = new ArrayList<>();
 
     /** The managers that a fault touches, or touched and that did not answer since, and how often each was broken. */
-    private final Map<Host, Integer> touched = new HashMap<>();
+    private final Map<LabHost, Integer> touched = new HashMap<>();
 
     private int breaks;
     private long probes;
@@ -110,7 +110,7 @@ final class Nemesis {
         this.hosts = lab.hosts();
         this.random = new Random(seed);
         this.timeline = timeline;
-        for (Host host : hosts) {
+        for (LabHost host : hosts) {
             addresses.put(host, host.address());
         }
         health.add(new Health(System.nanoTime(), true));
@@ -145,35 +145,35 @@ final class Nemesis {
     }
 
     private void round() {
-        List<Broken> broken = new ArrayList<>();
-        Set<Host> taken = new HashSet<>();
+        List<ActiveFault> broken = new ArrayList<>();
+        Set<LabHost> taken = new HashSet<>();
         int faults = random.nextInt(10) < 3 ? 2 : 1;
         try {
             for (int i = 0; i < faults; i++) {
-                List<Host> victims = victims(taken);
+                List<LabHost> victims = victims(taken);
                 if (!victims.isEmpty()) {
                     taken.addAll(victims);
-                    touch(victims);
-                    broken.add(inject(draw(), victims));
+                    markFaulty(victims);
+                    broken.add(inject(randomFault(), victims));
                 }
             }
-            pause(hold());
+            pause(faultDurationMillis());
         } finally {
             Collections.shuffle(broken, random);
-            for (Broken each : broken) {
+            for (ActiveFault each : broken) {
                 timeline.accept("mend " + each.fault() + " of " + names(each.victims()));
-                each.mend().run();
+                each.heal().run();
                 each.victims().forEach(this::awaitAnswer);
             }
         }
     }
 
     /** From a tenth of a second to six seconds, short ones as often as long ones. */
-    private long hold() {
+    private long faultDurationMillis() {
         return Math.round(100 * Math.pow(60, random.nextDouble()));
     }
 
-    private Fault draw() {
+    private Fault randomFault() {
         int sum = 0;
         for (Fault fault : Fault.values()) {
             sum += fault.weight;
@@ -189,14 +189,14 @@ final class Nemesis {
     }
 
     /** One manager mostly, the leader every other time; sometimes two or all. */
-    private List<Host> victims(Set<Host> taken) {
+    private List<LabHost> victims(Set<LabHost> taken) {
         int dice = random.nextInt(10);
         boolean leader = random.nextBoolean();
-        List<Host> drawn = new ArrayList<>(hosts);
+        List<LabHost> drawn = new ArrayList<>(hosts);
         Collections.shuffle(drawn, random);
         if (leader) {
             String name = leader();
-            drawn.sort(Comparator.comparing((Host host) -> !host.name().equals(name)));
+            drawn.sort(Comparator.comparing((LabHost host) -> !host.name().equals(name)));
         }
         int count = dice < 7 ? 1 : dice < 9 ? 2 : 3;
         return drawn.subList(0, count).stream()
@@ -205,7 +205,7 @@ final class Nemesis {
     }
 
     private @Nullable String leader() {
-        for (Host host : hosts) {
+        for (LabHost host : hosts) {
             try {
                 Matcher matcher = LEADER.matcher(host.api()
                         .send("GET", "/nodes", "", Duration.ofMillis(500))
@@ -224,16 +224,16 @@ final class Nemesis {
         return null;
     }
 
-    private void touch(List<Host> victims) {
+    private void markFaulty(List<LabHost> victims) {
         synchronized (health) {
             breaks++;
             victims.forEach(victim -> touched.put(victim, breaks));
-            noteHealth();
+            recordHealth();
         }
     }
 
     /** Counts a manager as whole again as soon as it answers, unless it is broken again before. */
-    private void awaitAnswer(Host victim) {
+    private void awaitAnswer(LabHost victim) {
         Integer broken;
         synchronized (health) {
             broken = touched.get(victim);
@@ -246,20 +246,20 @@ final class Nemesis {
                         return;
                     }
                 }
-                if (shows(api)) {
+                if (responds(api)) {
                     break;
                 }
                 pause(50);
             }
             synchronized (health) {
                 if (touched.remove(victim, broken)) {
-                    noteHealth();
+                    recordHealth();
                 }
             }
         });
     }
 
-    private static boolean shows(SocketApi api) {
+    private static boolean responds(SocketApi api) {
         try {
             return api.send("GET", "/swarm", "", Duration.ofSeconds(1)).status() == 200;
         } catch (IOException e) {
@@ -267,14 +267,14 @@ final class Nemesis {
         }
     }
 
-    private void noteHealth() {
+    private void recordHealth() {
         health.add(new Health(System.nanoTime(), hosts.size() - touched.size() > hosts.size() / 2));
     }
 
-    private Broken inject(Fault fault, List<Host> victims) {
+    private ActiveFault inject(Fault fault, List<LabHost> victims) {
         injected.merge(fault, 1, Integer::sum);
         timeline.accept(fault + " of " + names(victims));
-        Runnable mend = switch (fault) {
+        Runnable healAction = switch (fault) {
             case KILL -> kill(victims);
             case STOP -> stop(victims);
             case POWER_LOSS -> losePower(victims);
@@ -293,26 +293,26 @@ final class Nemesis {
             case FULL_DISK -> fillDisk(victims);
             case SLOW_DISK -> stallDisks(victims);
         };
-        return new Broken(fault, victims, mend);
+        return new ActiveFault(fault, victims, healAction);
     }
 
-    private Runnable kill(List<Host> victims) {
-        inParallel(victims, Host::kill);
+    private Runnable kill(List<LabHost> victims) {
+        inParallel(victims, LabHost::kill);
         return () -> inParallel(victims, this::start);
     }
 
-    private Runnable stop(List<Host> victims) {
-        inParallel(victims, Host::stop);
+    private Runnable stop(List<LabHost> victims) {
+        inParallel(victims, LabHost::stop);
         return () -> inParallel(victims, this::start);
     }
 
-    private void start(Host host) {
-        host.begin();
+    private void start(LabHost host) {
+        host.restartWithoutWaiting();
     }
 
     /** Every other time the disks hang before, so that much is on its way to them in that moment. */
-    private Runnable losePower(List<Host> victims) {
-        inParallel(victims, this::keepTail);
+    private Runnable losePower(List<LabHost> victims) {
+        inParallel(victims, this::saveLogTail);
         if (random.nextBoolean()) {
             inParallel(victims, this::freezeDisk);
             pause(100 + random.nextInt(1000));
@@ -321,42 +321,42 @@ final class Nemesis {
         return powerOn(victims);
     }
 
-    private Runnable loseDisk(List<Host> victims) {
-        lab.loseDisks(victims);
+    private Runnable loseDisk(List<LabHost> victims) {
+        lab.failDisks(victims);
         return () -> {
             lab.losePower(victims);
             powerOn(victims).run();
         };
     }
 
-    private Runnable powerOn(List<Host> victims) {
+    private Runnable powerOn(List<LabHost> victims) {
         int[] tails = random.ints(victims.size(), 0, 6).toArray();
         int[] sizes = random.ints(victims.size(), 1, 6000).toArray();
         return () -> {
             for (int i = 0; i < victims.size(); i++) {
                 victims.get(i).powerOn();
-                tear(victims.get(i), tails[i], sizes[i]);
+                appendTornTail(victims.get(i), tails[i], sizes[i]);
             }
             inParallel(victims, this::start);
         };
     }
 
     /** Keeps the newest file of the log as the engine wrote it, synced or not. */
-    private void keepTail(Host host) {
+    private void saveLogTail(LabHost host) {
         host.exec(
                 "sh",
                 "-c",
-                newest(host) + "cp \"$f\" /run/tail-of-log; cp /run/tail-of-log " + host.folder()
-                        + "/; basename \"$f\" > " + host.folder() + "/tail-of-log.name");
+                newest(host) + "cp \"$f\" /run/tail-of-log; cp /run/tail-of-log " + host.directory()
+                        + "/; basename \"$f\" > " + host.directory() + "/tail-of-log.name");
     }
 
-    private static String newest(Host host) {
-        return "f=$(find " + host.folder() + "/data -name 'log-0*' | sort | tail -n 1); [ -n \"$f\" ] || exit 0; ";
+    private static String newest(LabHost host) {
+        return "f=$(find " + host.directory() + "/data -name 'log-0*' | sort | tail -n 1); [ -n \"$f\" ] || exit 0; ";
     }
 
     /** Gives the newest file of the log an end such as a crash in the middle of a write leaves. */
-    private void tear(Host host, int kind, int size) {
-        String kept = host.folder() + "/tail-of-log";
+    private void appendTornTail(LabHost host, int kind, int size) {
+        String kept = host.directory() + "/tail-of-log";
         String what = switch (kind) {
             case 0, 1 ->
                 // What was written and not synced, the first part of it.
@@ -372,27 +372,27 @@ final class Nemesis {
         timeline.accept("the log of " + host.name() + " got a tail of " + done);
     }
 
-    private Runnable pauseShortly(List<Host> victims) {
+    private Runnable pauseShortly(List<LabHost> victims) {
         int times = 1 + random.nextInt(4);
         int millis = 50 + random.nextInt(500);
         for (int i = 0; i < times; i++) {
-            victims.forEach(Host::pause);
+            victims.forEach(LabHost::pause);
             pause(millis);
-            victims.forEach(Host::resume);
+            victims.forEach(LabHost::resume);
             pause(millis / 2);
         }
         return () -> {};
     }
 
-    private Runnable pauseLong(List<Host> victims) {
-        victims.forEach(Host::pause);
+    private Runnable pauseLong(List<LabHost> victims) {
+        victims.forEach(LabHost::pause);
         pause(700 + random.nextInt(2500));
-        return () -> victims.forEach(Host::resume);
+        return () -> victims.forEach(LabHost::resume);
     }
 
-    private Runnable filter(List<Host> victims, String direction, String verdict) {
-        for (Host victim : victims) {
-            for (Host other : hosts) {
+    private Runnable filter(List<LabHost> victims, String direction, String verdict) {
+        for (LabHost victim : victims) {
+            for (LabHost other : hosts) {
                 if (other != victim) {
                     if (!direction.equals("out")) {
                         rule(victim, other, verdict);
@@ -406,28 +406,28 @@ final class Nemesis {
         return () -> victims.forEach(this::unfilter);
     }
 
-    private Runnable cutOneLink(Host victim) {
-        List<Host> others = hosts.stream().filter(host -> host != victim).toList();
-        Host other = others.get(random.nextInt(others.size()));
+    private Runnable cutOneLink(LabHost victim) {
+        List<LabHost> others = hosts.stream().filter(host -> host != victim).toList();
+        LabHost other = others.get(random.nextInt(others.size()));
         rule(victim, other, "drop");
         rule(other, victim, "drop");
         return () -> unfilter(victim);
     }
 
-    private Runnable flap(List<Host> victims) {
+    private Runnable flap(List<LabHost> victims) {
         int times = 3 + random.nextInt(10);
         String verdict = random.nextBoolean() ? "drop" : "reject with tcp reset";
         for (int i = 0; i < times; i++) {
-            Runnable mend = filter(victims, "both", verdict);
+            Runnable healAction = filter(victims, "both", verdict);
             pause(30 + random.nextInt(600));
-            mend.run();
+            healAction.run();
             pause(30 + random.nextInt(300));
         }
         return () -> {};
     }
 
     /** What a host does with packets that come from another. */
-    private void rule(Host at, Host from, String verdict) {
+    private void rule(LabHost at, LabHost from, String verdict) {
         boolean reject = verdict.startsWith("reject");
         rules.put(
                 new Link(at, from),
@@ -435,13 +435,13 @@ final class Nemesis {
         apply(at);
     }
 
-    private void unfilter(Host victim) {
+    private void unfilter(LabHost victim) {
         if (rules.keySet().removeIf(link -> link.at() == victim || link.from() == victim)) {
             hosts.forEach(this::apply);
         }
     }
 
-    private void apply(Host at) {
+    private void apply(LabHost at) {
         StringBuilder script = new StringBuilder("""
                 table inet torture {}
                 delete table inet torture
@@ -453,9 +453,9 @@ final class Nemesis {
         network(at, "nft", script.append("}\n}\n").toString());
     }
 
-    private Runnable slowLinks(List<Host> victims) {
+    private Runnable slowLinks(List<LabHost> victims) {
         int kilobits = 64 << random.nextInt(6);
-        for (Host victim : victims) {
+        for (LabHost victim : victims) {
             network(
                     victim,
                     "tc",
@@ -476,55 +476,55 @@ final class Nemesis {
     }
 
     /** Runs a command in the network of a host, which is there also while the host is off. */
-    private void network(Host host, String... command) {
+    private void network(LabHost host, String... command) {
         List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", host.name()));
         all.addAll(List.of(command));
         Shell.run(all.toArray(String[]::new)).expect();
     }
 
-    private Runnable fillDisk(List<Host> victims) {
-        for (Host victim : victims) {
-            String ballast = victim.folder() + "/data/ballast";
+    private Runnable fillDisk(List<LabHost> victims) {
+        for (LabHost victim : victims) {
+            String ballast = victim.directory() + "/data/ballast";
             victim.exec(
                     "sh",
                     "-c",
-                    "fallocate -l $(($(stat -f -c '%a * %S' " + victim.folder() + "/data))) " + ballast
+                    "fallocate -l $(($(stat -f -c '%a * %S' " + victim.directory() + "/data))) " + ballast
                             + "; dd if=/dev/zero of=" + ballast + "2 bs=4k");
         }
-        return () -> victims.forEach(
-                victim -> victim.exec("rm", "-f", victim.folder() + "/data/ballast", victim.folder() + "/data/ballast2")
-                        .expect());
+        return () -> victims.forEach(victim -> victim.exec(
+                        "rm", "-f", victim.directory() + "/data/ballast", victim.directory() + "/data/ballast2")
+                .expect());
     }
 
-    private Runnable stallDisks(List<Host> victims) {
+    private Runnable stallDisks(List<LabHost> victims) {
         int times = 1 + random.nextInt(5);
         int millis = 20 + random.nextInt(700);
         for (int i = 0; i < times; i++) {
             inParallel(victims, this::freezeDisk);
             pause(millis);
             victims.forEach(victim ->
-                    victim.exec("fsfreeze", "-u", victim.folder() + "/data").expect());
+                    victim.exec("fsfreeze", "-u", victim.directory() + "/data").expect());
             pause(millis / 2);
         }
         return () -> {};
     }
 
     /** Makes everything that writes to the disk of a host wait. */
-    private void freezeDisk(Host victim) {
-        victim.exec("fsfreeze", "-f", victim.folder() + "/data").expect();
+    private void freezeDisk(LabHost victim) {
+        victim.exec("fsfreeze", "-f", victim.directory() + "/data").expect();
     }
 
     /** Waits until every manager takes a write and shows it, and has its engine running. */
     private void assertRecovers() {
         timeline.accept("all is mended; the cluster is to answer");
-        for (Host host : hosts) {
-            if (!host.runs()) {
+        for (LabHost host : hosts) {
+            if (!host.isRunning()) {
                 throw new AssertionError("the engine of " + host.name() + " ended by itself");
             }
         }
         long begin = System.nanoTime();
         long deadline = begin + RECOVERY.toNanos();
-        for (Host host : hosts) {
+        for (LabHost host : hosts) {
             String name = "probe-" + ++probes;
             while (true) {
                 String answer = probe(host.api(), name);
@@ -544,19 +544,19 @@ final class Nemesis {
 
     private static String probe(SocketApi api, String name) {
         try {
-            SocketApi.Answer created = api.send(
+            SocketApi.Response created = api.send(
                     "POST", "/configs/create", "{\"Name\":\"" + name + "\",\"Data\":\"eA==\"}", Duration.ofSeconds(5));
             if (created.status() != 201 && created.status() != 409) {
                 return created.toString();
             }
-            SocketApi.Answer removed = api.send("DELETE", "/configs/" + name, "", Duration.ofSeconds(5));
+            SocketApi.Response removed = api.send("DELETE", "/configs/" + name, "", Duration.ofSeconds(5));
             return removed.status() == 204 || removed.status() == 404 ? "" : removed.toString();
         } catch (IOException e) {
             return String.valueOf(e);
         }
     }
 
-    private static void inParallel(List<Host> hosts, Consumer<Host> action) {
+    private static void inParallel(List<LabHost> hosts, Consumer<LabHost> action) {
         List<CompletableFuture<Void>> all = hosts.stream()
                 .map(host -> CompletableFuture.runAsync(() -> action.accept(host), Thread::startVirtualThread))
                 .toList();
@@ -567,8 +567,8 @@ final class Nemesis {
         }
     }
 
-    private static String names(Collection<Host> hosts) {
-        return String.join(", ", hosts.stream().map(Host::name).sorted().toList());
+    private static String names(Collection<LabHost> hosts) {
+        return String.join(", ", hosts.stream().map(LabHost::name).sorted().toList());
     }
 
     private static void pause(long millis) {

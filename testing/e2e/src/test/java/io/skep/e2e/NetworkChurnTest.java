@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Creates and removes services with networks and ports, and checks that no kernel state leaks. */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class NetworkChurnTest {
     private static final int SERVICES = Integer.getInteger("skep.soak.services", 40);
     private static final int AT_ONCE = 20;
@@ -29,8 +29,8 @@ class NetworkChurnTest {
         """;
 
     private final Lab lab = new Lab("churn", "10.91.6");
-    private final Host manager = lab.add(1);
-    private final Host worker = lab.add(2);
+    private final LabHost manager = lab.add(1);
+    private final LabHost worker = lab.add(2);
 
     @AfterEach
     void close() {
@@ -38,12 +38,12 @@ class NetworkChurnTest {
     }
 
     @Test
-    void servicesThatAreRemovedLeaveNothing() throws IOException {
-        for (Host host : lab.hosts()) {
+    void removedServicesLeaveNoKernelState() throws IOException {
+        for (LabHost host : lab.hosts()) {
             host.startWithContainers();
             host.load(lab.image());
         }
-        Swarm swarm = new Swarm(lab);
+        LabSwarm swarm = new LabSwarm(lab);
         swarm.init(manager);
         swarm.join(worker, "worker");
         manager.docker("network", "create", "-d", "overlay", "lasting").expect();
@@ -59,7 +59,7 @@ class NetworkChurnTest {
             comeAndGo(first, Math.min(first + AT_ONCE, FIRST_PORT + SERVICES));
         }
 
-        Await.until("all is as before", Swarm.SOON, () -> inventory().equals(before), () -> {
+        Await.until("all is as before", LabSwarm.SOON, () -> inventory().equals(before), () -> {
             List<String> now = inventory();
             return "left " + without(now, before) + ", lost " + without(before, now);
         });
@@ -94,11 +94,11 @@ class NetworkChurnTest {
             send("POST", "/services/create", service(port, network));
         }
         for (int port = firstPort; port < endPort; port++) {
-            for (Host host : lab.hosts()) {
+            for (LabHost host : lab.hosts()) {
                 String url = "http://" + host.address() + ":" + port;
                 Await.untilEquals(
                         url + " answers",
-                        Swarm.SOON,
+                        LabSwarm.SOON,
                         port + "\n",
                         () -> Shell.run("curl", "-s", "-m", "2", url).out());
             }
@@ -118,7 +118,7 @@ class NetworkChurnTest {
     }
 
     private void send(String method, String path, String body) throws IOException {
-        SocketApi.Answer answer = manager.api().send(method, path, body, Shell.COMMAND_TIMEOUT);
+        SocketApi.Response answer = manager.api().send(method, path, body, Shell.COMMAND_TIMEOUT);
         assertThat(answer.status()).as(answer.body()).isBetween(200, 204);
     }
 }

@@ -11,16 +11,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Tests that the conditions of a worker reach the managers, appear with their fix in all three commands, and are
  * cleared.
  */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class NodeConditionsTest {
     private static final String FULL = "is full or nearly full";
     private static final String OVERLAP =
             "subnet 10.0.1.0/24 of network ingress overlaps the host's network 10.0.0.0/16";
 
     private final Lab lab = new Lab("cond", "10.93.21");
-    private final Swarm swarm = new Swarm(lab);
-    private final Host manager = lab.add(1);
-    private final Host worker = lab.add(2, "--disk", "128M");
+    private final LabSwarm swarm = new LabSwarm(lab);
+    private final LabHost manager = lab.add(1);
+    private final LabHost worker = lab.add(2, "--disk", "128M");
 
     @AfterEach
     void close() {
@@ -30,8 +30,8 @@ class NodeConditionsTest {
     @Test
     void conditionsAreShownAndCleared() {
         manager.exec("ip", "route", "add", "10.0.0.0/24", "dev", "eth0").expect();
-        manager.start(Engine.SKEP);
-        worker.start(Engine.SKEP);
+        manager.start(EngineKind.SKEP);
+        worker.start(EngineKind.SKEP);
         swarm.init(manager);
         assertThat(subnet("ingress")).isEqualTo("10.0.1.0/24");
 
@@ -40,13 +40,13 @@ class NodeConditionsTest {
         manager.docker("network", "create", "-d", "overlay", "later").expect();
         assertThat(subnet("later")).isEqualTo("10.1.0.0/24");
 
-        String filler = worker.folder() + "/data/filler";
+        String filler = worker.directory() + "/data/filler";
         assertThat(worker.exec("dd", "if=/dev/zero", "of=" + filler, "bs=1M", "count=200")
                         .expectFailure())
                 .contains("No space left");
-        Await.until("both conditions are reported", Swarm.SOON, () -> hasBoth(why()), this::why);
+        Await.until("both conditions are reported", LabSwarm.SOON, () -> hasBoth(why()), this::why);
         assertThat(why()).contains("2 node conditions need attention", "\n      docker image prune --all\n");
-        for (Host host : List.of(manager, worker)) {
+        for (LabHost host : List.of(manager, worker)) {
             String node = host == manager ? "node cond2: " : "";
             assertThat(warnings(host)).contains("WARNING: " + node + OVERLAP, FULL + "; fix: free space");
             assertThat(host.skep("doctor").out()).contains(node + OVERLAP, FULL + "; fix: free space");
@@ -59,7 +59,7 @@ class NodeConditionsTest {
                 .expect();
         Await.until(
                 "the fixes have cleared them",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> !why().contains("condition") && !warnings(worker).contains("WARNING"),
                 this::why);
     }
@@ -72,7 +72,7 @@ class NodeConditionsTest {
         return manager.skep("why", worker.name()).expect();
     }
 
-    private static String warnings(Host host) {
+    private static String warnings(LabHost host) {
         return host.docker("info", "-f", "{{range .Warnings}}{{println .}}{{end}}")
                 .expect();
     }

@@ -18,14 +18,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Tests a single manager and a worker with a published task through address changes, a full disk and a cloned worker.
  */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class NodeIdentityTest {
     private final Lab lab = new Lab("nodeid", "10.62.41");
-    private final Swarm swarm = new Swarm(lab);
-    private final Host manager = lab.add(1, "--disk", "300M");
-    private final Host worker = lab.add(2);
+    private final LabSwarm swarm = new LabSwarm(lab);
+    private final LabHost manager = lab.add(1, "--disk", "300M");
+    private final LabHost worker = lab.add(2);
     private List<String> containers = List.of();
 
     @BeforeAll
@@ -65,27 +65,27 @@ class NodeIdentityTest {
     private void awaitServedThroughTheManager() {
         Await.untilEquals(
                 "the task answers",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 "served",
                 () -> Shell.run("curl", "-sm1", "--noproxy", "*", "http://" + manager.address() + ":8080/")
                         .out()
                         .strip());
     }
 
-    private String inspect(Host node, String format) {
+    private String inspect(LabHost node, String format) {
         return manager.docker("node", "inspect", node.name(), "--format", format)
                 .out()
                 .strip();
     }
 
-    private static String warnings(Host host) {
+    private static String warnings(LabHost host) {
         return host.docker("info", "--format", "{{.Warnings}}").expect();
     }
 
-    private static void awaitWarning(Host host, String text) {
+    private static void awaitWarning(LabHost host, String text) {
         Await.until(
                 host.name() + " warns of " + text,
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> warnings(host).contains(text),
                 () -> warnings(host));
     }
@@ -93,11 +93,11 @@ class NodeIdentityTest {
     @Test
     @Order(1)
     void aWorkerFollowsItsAddressAndKeepsItsTask() {
-        worker.readdress(lab.net() + ".102");
+        worker.changeAddress(lab.net() + ".102");
 
         Await.untilEquals(
                 "the manager knows",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 "ready " + worker.address(),
                 () -> inspect(worker, "{{.Status.State}} {{.Status.Addr}}"));
         awaitServedThroughTheManager();
@@ -111,12 +111,13 @@ class NodeIdentityTest {
     void theManagerFollowsItsAddressAndIsFoundByItsHostName() throws IOException {
         String next = lab.net() + ".101";
         Files.writeString(
-                worker.folder().resolve("etc-hosts"), next + " " + manager.name() + "\n", StandardOpenOption.APPEND);
+                worker.directory().resolve("etc-hosts"), next + " " + manager.name() + "\n", StandardOpenOption.APPEND);
 
-        manager.readdress(next);
+        manager.changeAddress(next);
 
-        Await.untilEquals("Raft knows", Swarm.SOON, next + ":2377", () -> inspect(manager, "{{.ManagerStatus.Addr}}"));
-        Await.untilEquals("the worker knows", Swarm.SOON, List.of(next + ":2377"), worker::managers);
+        Await.untilEquals(
+                "Raft knows", LabSwarm.SOON, next + ":2377", () -> inspect(manager, "{{.ManagerStatus.Addr}}"));
+        Await.untilEquals("the worker knows", LabSwarm.SOON, List.of(next + ":2377"), worker::managers);
         awaitServedThroughTheManager();
         assertThat(worker.docker("ps", "-q").lines()).isEqualTo(containers);
     }
@@ -124,14 +125,14 @@ class NodeIdentityTest {
     @Test
     @Order(3)
     void aCloneOfTheWorkerIsRejected() throws IOException {
-        Host clone = lab.add(3);
-        Files.createDirectories(clone.folder().resolve("data"));
-        Shell.run("cp", "-a", worker.folder() + "/data/swarm", clone.folder() + "/data/")
+        LabHost clone = lab.add(3);
+        Files.createDirectories(clone.directory().resolve("data"));
+        Shell.run("cp", "-a", worker.directory() + "/data/swarm", clone.directory() + "/data/")
                 .expect();
 
         clone.startWithContainers();
 
-        for (Host host : List.of(clone, manager)) {
+        for (LabHost host : List.of(clone, manager)) {
             awaitWarning(host, "duplicate node identity");
             assertThat(warnings(host)).contains("host at " + clone.address(), "connected from " + worker.address());
         }
@@ -145,8 +146,8 @@ class NodeIdentityTest {
 
     @Test
     @Order(4)
-    void aFullDiskIsNamedAndReadsStillWork() throws IOException {
-        String filler = manager.folder() + "/data/filler";
+    void reportsFullDiskAndStillServesReads() throws IOException {
+        String filler = manager.directory() + "/data/filler";
         String config =
                 Files.write(lab.state().resolve("config"), new byte[100_000]).toString();
         manager.exec(

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests a stack on two Skep nodes and a Docker Engine that share its overlay network. */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class OverlayTest {
     private static final String STACK = """
             services:
@@ -52,13 +52,13 @@ class OverlayTest {
     }
 
     /** Returns what a shell in the container of a service on a host says. */
-    private static String in(Host host, String service, String command) {
+    private static String in(LabHost host, String service, String command) {
         List<String> containers =
                 host.docker("ps", "-q", "--filter", "name=" + service).lines();
         return host.docker("exec", containers.getFirst(), "sh", "-c", command).out();
     }
 
-    private static SortedSet<String> addresses(Host host, String name) {
+    private static SortedSet<String> addresses(LabHost host, String name) {
         TreeSet<String> addresses = new TreeSet<>();
         for (String line : in(host, "shop_client", "nslookup " + name).lines().toList()) {
             if (line.startsWith("Address: ")) {
@@ -68,12 +68,12 @@ class OverlayTest {
         return addresses;
     }
 
-    private static String ask(Host host, String address) {
+    private static String ask(LabHost host, String address) {
         return in(host, "shop_client", "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 5 " + address + " 80 | tail -n 1")
                 .strip();
     }
 
-    private static String published(Host at) {
+    private static String published(LabHost at) {
         return get(at.address() + ":8090");
     }
 
@@ -84,9 +84,9 @@ class OverlayTest {
     }
 
     /** As a name server for a whole house has it: tasks have addresses of the LAN, each node those of its own range. */
-    private void serveAtAddressesOfTheLan(List<Host> hosts) {
-        Host first = hosts.getFirst();
-        for (Host host : hosts) {
+    private void serveAtAddressesOfTheLan(List<LabHost> hosts) {
+        LabHost first = hosts.getFirst();
+        for (LabHost host : hosts) {
             String[] here = {
                 "network",
                 "create",
@@ -127,16 +127,16 @@ class OverlayTest {
             serve
         };
         first.docker(service).expect();
-        for (Host host : hosts) {
+        for (LabHost host : hosts) {
             Await.until(
                     "a task of " + host.name() + " answers at " + ofLan(host),
-                    Swarm.SOON,
+                    LabSwarm.SOON,
                     () -> !get(ofLan(host)).isEmpty(),
                     () -> first.docker("service", "ps", "--no-trunc", "dns").out());
         }
         Await.untilEquals(
                 "nodes of both kinds tell the names of their tasks",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 (long) hosts.size(),
                 () -> in(first, "dns", "nslookup tasks.dns")
                         .lines()
@@ -145,7 +145,7 @@ class OverlayTest {
         first.docker("service", "rm", "dns").expect();
     }
 
-    private void anInternalNetworkLeadsToItsContainersAlone(Host first, Host second) {
+    private void anInternalNetworkLeadsToItsContainersAlone(LabHost first, LabHost second) {
         first.docker("network", "create", "-d", "overlay", "--attachable", "--internal", "inner")
                 .expect();
         first.docker("run", "-d", "--name", "shut", "--network", "inner", "bb:1")
@@ -153,7 +153,7 @@ class OverlayTest {
         second.docker("network", "connect", "--alias", "late", "inner", "one").expect();
         Await.until(
                 "a container that was connected later answers",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> in(first, "shut", "ping -c 1 -W 2 late").contains("bytes from"),
                 () -> in(first, "shut", "nslookup late"));
         String outside = "ping -c 1 -W 2 " + lab.net() + ".254 2>&1";
@@ -164,7 +164,7 @@ class OverlayTest {
     }
 
     /** Gives a host an address in a second network, and lets overlays reach it only there, at port 7789. */
-    private static String dataPath(Host host) {
+    private static String dataPath(LabHost host) {
         String address = "10.96.1." + host.number();
         host.exec("ip", "address", "add", address + "/24", "dev", "eth0").expect();
         String rules = "udp dport 4789 drop; ip daddr != " + address + " udp dport 7789 drop;";
@@ -173,15 +173,15 @@ class OverlayTest {
         return address;
     }
 
-    private String ofLan(Host host) {
+    private String ofLan(LabHost host) {
         return lab.net() + "." + 64 * host.number();
     }
 
     /** A daemon that is killed takes no connection with it, and the next one takes over what runs. */
-    private void connectionsOutliveDaemons(Host first, Host second, Host guest) {
+    private void connectionsOutliveDaemons(LabHost first, LabHost second, LabHost guest) {
         first.docker("swarm", "update", "--dispatcher-heartbeat", "60s").expect();
         Path folder = lab.state().resolve("talk");
-        for (Host host : List.of(first, second)) {
+        for (LabHost host : List.of(first, second)) {
             // To each task twice: by its own address, and by that of the service, which leads to one after the other.
             List<String> talk =
                     new ArrayList<>(List.of("exec", "-d", client(host), "sh", "-c", TALK, "/tmp/talk", "7"));
@@ -192,7 +192,7 @@ class OverlayTest {
             guest.exec("sh", "-c", TALK, folder.resolve(host.name()).toString(), "8091", at, at, at)
                     .expect();
         }
-        for (Host host : List.of(second, first)) {
+        for (LabHost host : List.of(second, first)) {
             awaitTalk(List.of(first, second), folder);
             String task = addresses(host, "tasks.web").first();
             rotateKeys(first);
@@ -204,7 +204,7 @@ class OverlayTest {
             host.restart();
             Await.untilEquals(
                     "all tasks are known again",
-                    Swarm.SOON,
+                    LabSwarm.SOON,
                     3,
                     () -> addresses(host, "tasks.web").size());
             assertThat(ask(host, task)).isNotEmpty();
@@ -214,7 +214,7 @@ class OverlayTest {
     }
 
     /** Gives the networks another key, under which everybody has to go on hearing each other. */
-    private static void rotateKeys(Host manager) {
+    private static void rotateKeys(LabHost manager) {
         try {
             assertThat(manager.api()
                             .send("POST", "/skep/network/rotate-keys", "{}", Shell.COMMAND_TIMEOUT)
@@ -225,13 +225,13 @@ class OverlayTest {
         }
     }
 
-    private static String client(Host host) {
+    private static String client(LabHost host) {
         return host.docker("ps", "-q", "--filter", "name=shop_client").lines().getFirst();
     }
 
-    private static void awaitTalk(List<Host> hosts, Path folder) {
+    private static void awaitTalk(List<LabHost> hosts, Path folder) {
         String heard = "cd $0 && for each in *; do echo $(head -n 1 $each) $(grep -c more $each); done";
-        for (Host host : hosts) {
+        for (LabHost host : hosts) {
             awaitMore(() -> host.docker("exec", client(host), "sh", "-c", heard, "/tmp/talk")
                     .lines());
             String outside = folder.resolve(host.name()).toString();
@@ -248,7 +248,7 @@ class OverlayTest {
         List<String> before = heard.get();
         Await.until(
                 "all connections go on",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> {
                     List<String> now = heard.get();
                     return now.stream()
@@ -263,16 +263,16 @@ class OverlayTest {
 
     @Test
     void containersOfSkepAndDockerShareAStack() throws IOException {
-        Host first = lab.add(1);
-        Host second = lab.add(2);
-        Host guest = lab.add(3);
+        LabHost first = lab.add(1);
+        LabHost second = lab.add(2);
+        LabHost guest = lab.add(3);
         first.startWithContainers();
         second.startWithContainers();
-        guest.start(Engine.DOCKER);
-        Swarm swarm = new Swarm(lab);
-        List<Host> hosts = List.of(first, second, guest);
+        guest.start(EngineKind.DOCKER);
+        LabSwarm swarm = new LabSwarm(lab);
+        List<LabHost> hosts = List.of(first, second, guest);
         swarm.init(first, "--data-path-addr", dataPath(first), "--data-path-port", "7789");
-        for (Host host : List.of(second, guest)) {
+        for (LabHost host : List.of(second, guest)) {
             host.docker(
                             "swarm",
                             "join",
@@ -293,17 +293,17 @@ class OverlayTest {
         swarm.awaitRunning(first, "shop_web", 3);
         swarm.awaitRunning(first, "shop_client", 3);
 
-        for (Host host : hosts) {
+        for (LabHost host : hosts) {
             Await.untilEquals(
                     "all tasks are known at " + host.name(),
-                    Swarm.SOON,
+                    LabSwarm.SOON,
                     3,
                     () -> addresses(host, "tasks.web").size());
             TreeSet<String> answers = new TreeSet<>();
             addresses(host, "tasks.web").forEach(address -> answers.add(ask(host, address)));
             assertThat(answers).as("who answers %s", host.name()).hasSize(3).doesNotContain("");
         }
-        for (Host host : List.of(first, second)) {
+        for (LabHost host : List.of(first, second)) {
             String service = addresses(host, "web").first();
             assertThat(addresses(host, "tasks.web")).doesNotContain(service);
             TreeSet<String> behind = new TreeSet<>();
@@ -328,7 +328,7 @@ class OverlayTest {
                 .expect();
         Await.until(
                 "containers of docker run know each other",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> in(first, "two", "nslookup one").contains("Name:\tone"),
                 () -> in(first, "two", "nslookup one"));
         assertThat(in(first, "two", "ping -6 -c 1 -W 5 one")).contains("bytes from fd00:96::");
@@ -336,7 +336,7 @@ class OverlayTest {
                 .expect();
         Await.until(
                 "a Docker Engine takes part in a network with IPv6",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> in(guest, "three", "ping -4 -c 1 -W 2 one").contains("bytes from 10."),
                 () -> in(guest, "three", "nslookup one"));
         guest.docker("rm", "-f", "three").expect();
@@ -354,10 +354,10 @@ class OverlayTest {
                 .isTrue();
 
         first.docker("stack", "rm", "shop").expect();
-        for (Host host : List.of(first, second)) {
+        for (LabHost host : List.of(first, second)) {
             Await.untilEquals(
                     "nothing is left at " + host.name(),
-                    Swarm.SOON,
+                    LabSwarm.SOON,
                     "",
                     () -> host.exec("sh", "-c", "ls /run/skep/cluster-networks | grep overlay- || true")
                             .out()

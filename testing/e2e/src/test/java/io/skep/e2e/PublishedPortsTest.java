@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Tests published ports on Skep nodes: every node responds, tasks see the client address, and updates lose no requests.
  */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class PublishedPortsTest {
     private static final int PORT = HttpLoad.PORT;
     private static final int REPLICAS = 10;
@@ -36,15 +36,15 @@ class PublishedPortsTest {
         lab.close();
     }
 
-    private static String names(Host client, Host server) {
+    private static String names(LabHost client, LabHost server) {
         return client.exec("busybox", "nslookup", "web.home", server.address()).out();
     }
 
     @Test
-    void anUpdateLosesNoRequestAndEveryNodeAnswers() throws InterruptedException {
-        Swarm swarm = new Swarm(lab);
+    void updateLosesNoRequestAndEveryNodeResponds() throws InterruptedException {
+        LabSwarm swarm = new LabSwarm(lab);
         for (int i = 1; i <= 3; i++) {
-            Host host = lab.add(i);
+            LabHost host = lab.add(i);
             host.startWithContainers("--lan-domain", "home");
             host.load(lab.image());
             if (i == 1) {
@@ -53,7 +53,7 @@ class PublishedPortsTest {
                 swarm.join(host, "worker");
             }
         }
-        Host first = lab.host(1);
+        LabHost first = lab.host(1);
         first.docker("node", "update", "--availability", "drain", first.name()).expect();
         first.docker(
                         "service",
@@ -78,17 +78,17 @@ class PublishedPortsTest {
                         SERVER)
                 .expect();
         swarm.awaitRunning(first, "web", REPLICAS);
-        for (Host host : lab.hosts()) {
+        for (LabHost host : lab.hosts()) {
             Await.until(
                     host.name() + " tells where the service is",
-                    Swarm.SOON,
+                    LabSwarm.SOON,
                     () -> lab.hosts().stream()
                             .allMatch(each -> names(first, host).contains("Address: " + each.address())),
                     () -> names(first, host));
             Set<String> answers = new TreeSet<>();
             Await.until(
                     "all tasks answer by " + host.name(),
-                    Swarm.SOON,
+                    LabSwarm.SOON,
                     () -> {
                         for (int i = 0; i < REPLICAS; i++) {
                             try {
@@ -107,20 +107,20 @@ class PublishedPortsTest {
         }
         lab.host(3).impair(2, 20, 10);
         updateUnderLoad(first, "bb:latest");
-        lab.host(3).repair();
+        lab.host(3).clearImpairment();
         first.docker("service", "rm", "web").expect();
         Await.until(
                 "the port is free",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> first.exec("busybox", "nc", "-z", "127.0.0.1", "8080").status() != 0,
                 () -> "");
     }
 
-    private void updateUnderLoad(Host manager, String image) throws InterruptedException {
+    private void updateUnderLoad(LabHost manager, String image) throws InterruptedException {
         try (HttpLoad load = new HttpLoad(lab.hosts())) {
             manager.docker("service", "update", "--no-resolve-image", "--image", image, "web")
                     .expect();
-            load.end();
+            load.stopAndJoin();
             assertThat(load.failures).as("on the way to %s", image).isEmpty();
             assertThat(load.answered).hasValueGreaterThan(100);
         }

@@ -13,16 +13,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Tests volumes on a FUSE file system, like GlusterFS, that is mounted after the daemon starts and later disappears.
  */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class SharedVolumesTest {
     private final Lab lab = new Lab("shvol", "10.62.1");
-    private final Swarm swarm = new Swarm(lab);
-    private final Host host = lab.add(1);
+    private final LabSwarm swarm = new LabSwarm(lab);
+    private final LabHost host = lab.add(1);
 
     /** The host mounts here in its own namespace, so the test sees what lies under the mount. */
-    private final Path point = host.folder().resolve("pool");
+    private final Path point = host.directory().resolve("pool");
 
-    private final Path served = host.folder().resolve("served");
+    private final Path served = host.directory().resolve("served");
 
     @AfterEach
     void close() {
@@ -30,11 +30,11 @@ class SharedVolumesTest {
     }
 
     @Test
-    void nothingRunsOnABareMountPoint() throws IOException {
+    void neverStartsTasksOnUnmountedFileSystem() throws IOException {
         Files.createDirectory(point);
         Files.createDirectories(served.resolve("app"));
         Path table =
-                Files.writeString(host.folder().resolve("fstab"), served + " " + point + " fuse.bindfs defaults\n");
+                Files.writeString(host.directory().resolve("fstab"), served + " " + point + " fuse.bindfs defaults\n");
         host.exec("mount", "--bind", table.toString(), "/etc/fstab").expect();
         host.startWithContainers(List.of("env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"));
         host.load(lab.image());
@@ -117,7 +117,7 @@ class SharedVolumesTest {
     private void awaitReason(String service, String reason) {
         Await.until(
                 service + " says: " + reason,
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> tasks(service).stream().anyMatch(task -> task.startsWith("Preparing") && task.contains(reason)),
                 () -> tasks(service).toString());
     }

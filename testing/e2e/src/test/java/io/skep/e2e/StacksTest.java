@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Runs typical home lab stacks together on three nodes. The stacks in {@code resources/stacks} are written as they
  * would be for Docker. Their programs are small, but use the same cluster features as the real ones.
  */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class StacksTest {
     private static final Path STACKS =
             Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/resources/stacks");
@@ -28,7 +28,7 @@ class StacksTest {
             List.of("/usr/bin/perl", "/usr/lib/git-core/git-daemon", "/usr/bin/git", "/usr/bin/docker-registry");
 
     private final Lab lab = new Lab("stack", "10.71.3");
-    private final Swarm swarm = new Swarm(lab);
+    private final LabSwarm swarm = new LabSwarm(lab);
 
     @AfterEach
     void close() {
@@ -64,27 +64,27 @@ class StacksTest {
                 "home:1", Stream.concat(PROGRAMS.stream(), Stream.of(modules)).toList());
     }
 
-    static void deploy(Host at, String stack) {
+    static void deploy(LabHost at, String stack) {
         String file = STACKS.resolve(stack).resolve("stack.yml").toString();
         at.docker("stack", "deploy", "--resolve-image", "never", "-c", file, stack)
                 .expect();
     }
 
-    private static String page(Host at, int port, String name) {
+    private static String page(LabHost at, int port, String name) {
         return Shell.run("curl", "-s", "-m", "5", "-H", "Host: " + name, "http://" + at.address() + ":" + port + "/")
                 .out();
     }
 
-    private static void awaitPage(Host at, int port, String name, String... parts) {
+    private static void awaitPage(LabHost at, int port, String name, String... parts) {
         Await.until(
                 name + ":" + port + " answers by " + at.name(),
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> List.of(parts).stream().allMatch(page(at, port, name)::contains),
                 () -> page(at, port, name));
     }
 
     /** Asks everything that all nodes answer, whichever of them the tasks are on. */
-    private void awaitAnswers(Host by, List<Host> hosts) {
+    private void awaitAnswers(LabHost by, List<LabHost> hosts) {
         String[] agents = hosts.stream().map(host -> host.name() + " has ").toArray(String[]::new);
         awaitPage(by, 80, "monitor.home", agents);
         awaitPage(by, 9090, "any", agents);
@@ -100,7 +100,7 @@ class StacksTest {
     }
 
     /** Pushes a repository by one node, which the CI server finds and builds. */
-    private void push(Host by) throws IOException {
+    private void push(LabHost by) throws IOException {
         Path work = Files.createDirectories(lab.state().resolve("app"));
         Files.writeString(work.resolve("build.sh"), "echo built for the hive");
         commitAndPush(work, "git://" + by.address() + "/app");
@@ -113,16 +113,16 @@ class StacksTest {
     }
 
     @Test
-    void stacksOfHomesRunSideBySide() throws Exception {
+    void homeLabStacksRunTogether() throws Exception {
         Path image = image();
-        List<Host> hosts = List.of(lab.add(1), lab.add(2), lab.add(3));
+        List<LabHost> hosts = List.of(lab.add(1), lab.add(2), lab.add(3));
         atOnce(3, i -> {
             hosts.get(i).startWithContainers("-H", "unix:///var/run/docker.sock");
             hosts.get(i).load(image);
         });
-        Host first = hosts.get(0);
-        Host second = hosts.get(1);
-        Host third = hosts.get(2);
+        LabHost first = hosts.get(0);
+        LabHost second = hosts.get(1);
+        LabHost third = hosts.get(2);
         swarm.init(first);
         swarm.join(second, "manager");
         swarm.join(third, "manager");
@@ -141,7 +141,7 @@ class StacksTest {
         atOnce(ALL.size(), i -> deploy(hosts.get(i % 3), ALL.get(i)));
         Await.until(
                 "the git server answers",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> Shell.run("git", "ls-remote", "git://" + second.address() + "/app")
                                 .status()
                         == 0,
@@ -150,7 +150,7 @@ class StacksTest {
         String vote = "http://" + first.address() + ":8081/?bees";
         Await.until(
                 "a vote is taken",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> Shell.run("curl", "-s", "-m", "5", vote).out().contains("voted for bees"),
                 () -> first.docker("service", "ls").out());
         atOnce(3, i -> awaitAnswers(hosts.get(i), hosts));
@@ -160,17 +160,17 @@ class StacksTest {
         first.docker("push", "-q", "127.0.0.1:5000/home:1").expect();
         second.docker("pull", "-q", "127.0.0.1:5000/home:1").expect();
 
-        third.cut();
+        third.disconnect();
         third.powerOff();
-        List<Host> left = List.of(first, second);
+        List<LabHost> left = List.of(first, second);
         atOnce(2, i -> awaitAnswers(left.get(i), left));
         third.powerOn();
-        third.mend();
+        third.reconnect();
         third.restart();
         atOnce(3, i -> awaitAnswers(hosts.get(i), hosts));
         Await.until(
                 "the registry has kept its images",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> page(second, 5000, "any").isEmpty()
                         && Shell.run("curl", "-s", "http://" + second.address() + ":5000/v2/_catalog")
                                 .out()
@@ -186,8 +186,8 @@ class StacksTest {
         first.docker(concat("stack", "rm", ALL)).expect();
         first.docker("network", "rm", "edge").expect();
         first.docker("config", "rm", "home-names").expect();
-        for (Host host : hosts) {
-            Await.untilEquals("nothing is left at " + host.name(), Swarm.SOON, "", () -> leftAt(host));
+        for (LabHost host : hosts) {
+            Await.untilEquals("nothing is left at " + host.name(), LabSwarm.SOON, "", () -> leftAt(host));
         }
     }
 
@@ -198,7 +198,7 @@ class StacksTest {
     }
 
     /** Returns the containers, networks, open ports and objects of stacks that a host has. */
-    private static String leftAt(Host host) {
+    private static String leftAt(LabHost host) {
         return host.docker("ps", "-aq").out()
                 + host.docker("network", "ls", "-q", "-f", "driver=overlay", "-f", "name=_")
                         .out()

@@ -15,18 +15,18 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that data stored by earlier versions survives an upgrade. {@code src/test/data/make} creates the fixtures, one
  * for each format that has been on the main branch.
  */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 @EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the containers in the data are of x64")
 class StoredDataTest {
     private static final Path DATA = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data");
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void nothingIsLost(int format) throws Exception {
+    void readsDataOfEveryStoredFormat(int format) throws Exception {
         // Both names are in the data.
         try (Lab lab = new Lab("stored", "10.97.0")) {
-            Host host = lab.add(1);
-            Path root = Files.createDirectories(host.folder().resolve("data"));
+            LabHost host = lab.add(1);
+            Path root = Files.createDirectories(host.directory().resolve("data"));
             Path file = DATA.resolve("format-" + format + ".tar.xz");
             Shell.run("tar", "-C", root.toString(), "--xattrs", "--xattrs-include=*", "-xJf", file.toString())
                     .expect();

@@ -76,7 +76,7 @@ final class Torture {
                     ExecutorService checker = Executors.newSingleThreadExecutor()) {
                 torture(history, faults, checker);
             }
-            for (Host host : lab.hosts()) {
+            for (LabHost host : lab.hosts()) {
                 Files.copy(host.log(), folder.resolve(host.name() + ".log"), StandardCopyOption.REPLACE_EXISTING);
             }
             if (findings.isEmpty()) {
@@ -93,8 +93,8 @@ final class Torture {
     private void form() {
         String token = "";
         for (int i = 1; i <= 3; i++) {
-            Host host = lab.add(i, "--disk", DISK);
-            host.start(Engine.SKEP);
+            LabHost host = lab.add(i, "--disk", DISK);
+            host.start(EngineKind.SKEP);
             if (i == 1) {
                 host.docker("swarm", "init", "--advertise-addr", host.address()).expect();
                 token = host.docker("swarm", "join-token", "-q", "manager").expect();
@@ -124,7 +124,7 @@ final class Torture {
 
     private void torture(PrintWriter history, PrintWriter faults, ExecutorService checker) {
         TortureClients clients = new TortureClients(
-                lab.hosts().stream().map(Host::api).toList(),
+                lab.hosts().stream().map(LabHost::api).toList(),
                 history,
                 (register, seen) -> checker.execute(() -> check(register, seen)));
         long begin = System.nanoTime();
@@ -150,7 +150,7 @@ final class Torture {
         report(clients, count, nemesis, begin, end);
     }
 
-    private void check(String register, List<Operation> seen) {
+    private void check(String register, List<RegisterOperation> seen) {
         registers.increment();
         String violation = Linearizability.violation(seen);
         if (violation == null) {
@@ -160,8 +160,8 @@ final class Torture {
         writeLines(
                 "history-of-" + register.replace(' ', '-'),
                 seen.stream()
-                        .sorted(Comparator.comparingLong(Operation::begin))
-                        .map(Operation::toString)
+                        .sorted(Comparator.comparingLong(RegisterOperation::begin))
+                        .map(RegisterOperation::toString)
                         .toList());
     }
 
@@ -177,7 +177,7 @@ final class Torture {
     private void compareManagers() {
         for (String path : List.of("/configs", "/services")) {
             Map<String, List<String>> shown = new TreeMap<>();
-            for (Host host : lab.hosts()) {
+            for (LabHost host : lab.hosts()) {
                 try {
                     shown.computeIfAbsent(
                                     host.api()

@@ -1,10 +1,10 @@
 package io.skep.e2e;
 
 import io.skep.api.SocketApi;
-import io.skep.api.SocketApi.Answer;
 import io.skep.api.SocketApi.NotSentException;
-import io.skep.e2e.Operation.Action;
-import io.skep.e2e.Operation.Outcome;
+import io.skep.api.SocketApi.Response;
+import io.skep.e2e.RegisterOperation.Action;
+import io.skep.e2e.RegisterOperation.Outcome;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -46,12 +46,12 @@ final class TortureClients implements AutoCloseable {
     private static final Pattern VALUE = Pattern.compile("\"Spec\":\\{.*?\"value\":\"([^\"]*)\"");
 
     /** A client's last observation of a register: enough to swap its value or remove it. */
-    private record Sight(String id, long version, String value) {}
+    private record Observation(String id, long version, String value) {}
 
     private static final class Register {
         private final String name;
         private final String kind;
-        private final List<Operation> history = new ArrayList<>();
+        private final List<RegisterOperation> history = new ArrayList<>();
         private int begun;
         private int running;
         private boolean givenUp;
@@ -72,7 +72,7 @@ final class TortureClients implements AutoCloseable {
         }
 
         /** Returns whether the history is complete now. */
-        private synchronized boolean leave(@Nullable Operation operation) {
+        private synchronized boolean leave(@Nullable RegisterOperation operation) {
             if (operation != null) {
                 history.add(operation);
                 givenUp |= operation.action() == Action.CREATE && operation.outcome() == Outcome.UNKNOWN;
@@ -84,7 +84,7 @@ final class TortureClients implements AutoCloseable {
 
     private final List<SocketApi> managers;
     private final PrintWriter record;
-    private final BiConsumer<String, List<Operation>> complete;
+    private final BiConsumer<String, List<RegisterOperation>> complete;
     private final List<Thread> threads = new ArrayList<>();
     private final Register[] registers = new Register[REGISTERS];
     private final AtomicLong names = new AtomicLong();
@@ -103,7 +103,7 @@ final class TortureClients implements AutoCloseable {
      * @param record takes each operation, one a line
      * @param complete takes each complete history of a register, on the thread of a client
      */
-    TortureClients(List<SocketApi> managers, PrintWriter record, BiConsumer<String, List<Operation>> complete) {
+    TortureClients(List<SocketApi> managers, PrintWriter record, BiConsumer<String, List<RegisterOperation>> complete) {
         this.managers = List.copyOf(managers);
         this.record = record;
         this.complete = complete;
@@ -151,31 +151,31 @@ final class TortureClients implements AutoCloseable {
     }
 
     private void run(int client, int stays, Random random) {
-        Map<String, Sight> sights = new TreeMap<>();
+        Map<String, Observation> observations = new TreeMap<>();
         while (!closed) {
             int manager = stays == 0 ? 1 + random.nextInt(managers.size()) : stays;
             Register register = enter(random);
-            Operation operation = null;
+            RegisterOperation operation = null;
             try {
-                operation = operate(client, manager, register, sights, random);
+                operation = operate(client, manager, register, observations, random);
             } finally {
                 if (operation != null) {
-                    note(register, operation);
+                    recordOperation(register, operation);
                 }
                 if (register.leave(operation)) {
-                    sights.remove(register.name);
+                    observations.remove(register.name);
                     complete.accept(register.kind + " " + register.name, register.history);
-                    forget(manager, register);
+                    deleteRegister(manager, register);
                 }
             }
-            while (sights.size() > 2 * REGISTERS) {
-                sights.remove(sights.keySet().iterator().next());
+            while (observations.size() > 2 * REGISTERS) {
+                observations.remove(observations.keySet().iterator().next());
             }
             LockSupport.parkNanos(random.nextLong(30_000_000));
         }
     }
 
-    private void note(Register register, Operation operation) {
+    private void recordOperation(Register register, RegisterOperation operation) {
         outcomes.computeIfAbsent(operation.action() + " " + operation.outcome(), key -> new LongAdder())
                 .increment();
         synchronized (record) {
@@ -193,17 +193,17 @@ final class TortureClients implements AutoCloseable {
     }
 
     /** Returns what is to be written down, or null when nothing happened. */
-    private @Nullable Operation operate(
-            int client, int manager, Register register, Map<String, Sight> sights, Random random) {
-        Sight sight = sights.get(register.name);
+    private @Nullable RegisterOperation operate(
+            int client, int manager, Register register, Map<String, Observation> observations, Random random) {
+        Observation observation = observations.get(register.name);
         int dice = random.nextInt(100);
-        Action action = sight == null || dice < 45
-                ? (dice < 20 && sight == null ? Action.CREATE : Action.READ)
+        Action action = observation == null || dice < 45
+                ? (dice < 20 && observation == null ? Action.CREATE : Action.READ)
                 : dice < 90 ? Action.SWAP : dice < 95 ? Action.REMOVE : Action.CREATE;
         String unique = Long.toString(values.incrementAndGet());
-        String incarnation = sight == null ? "" : Operation.incarnation(sight.value());
+        String incarnation = observation == null ? "" : RegisterOperation.incarnation(observation.value());
         String expected = switch (action) {
-            case SWAP -> sight == null ? "" : sight.value();
+            case SWAP -> observation == null ? "" : observation.value();
             case REMOVE -> incarnation;
             case CREATE, READ -> "";
         };
@@ -212,16 +212,16 @@ final class TortureClients implements AutoCloseable {
             case SWAP -> incarnation + "." + unique;
             case READ, REMOVE -> "";
         };
-        int patienceDice = random.nextInt(100);
-        Duration patience = Duration.ofMillis(patienceDice < 80 ? 2000 : patienceDice < 95 ? 300 : 20_000);
+        int timeoutDice = random.nextInt(100);
+        Duration timeout = Duration.ofMillis(timeoutDice < 80 ? 2000 : timeoutDice < 95 ? 300 : 20_000);
         String spec = value.isEmpty() ? "" : spec(register, value, random);
         String path = switch (action) {
             case CREATE -> "/" + register.kind + "/create";
             case READ -> "/" + register.kind + "/" + register.name;
             case SWAP ->
-                "/" + register.kind + "/" + (sight == null ? "" : sight.id()) + "/update?version="
-                        + (sight == null ? 0 : sight.version());
-            case REMOVE -> "/" + register.kind + "/" + (sight == null ? "" : sight.id());
+                "/" + register.kind + "/" + (observation == null ? "" : observation.id()) + "/update?version="
+                        + (observation == null ? 0 : observation.version());
+            case REMOVE -> "/" + register.kind + "/" + (observation == null ? "" : observation.id());
         };
         String method = switch (action) {
             case CREATE, SWAP -> "POST";
@@ -232,16 +232,16 @@ final class TortureClients implements AutoCloseable {
         Outcome outcome;
         long version = 0;
         try {
-            Answer answer = managers.get(manager - 1).send(method, path, spec, patience);
+            Response answer = managers.get(manager - 1).send(method, path, spec, timeout);
             outcome = outcome(action, answer);
             if (action == Action.READ && outcome == Outcome.DONE) {
-                Sight seen = sight(answer.body());
+                Observation seen = parseObservation(answer.body());
                 value = seen.value();
                 version = seen.version();
-                sights.put(register.name, seen);
+                observations.put(register.name, seen);
             } else if (action == Action.READ && outcome == Outcome.REFUSED) {
                 outcome = Outcome.DONE; // it saw that there is nothing
-                sights.remove(register.name);
+                observations.remove(register.name);
             } else if (action == Action.READ || wasNotTried(answer)) {
                 fail("answered " + answer.status() + " " + message(answer.body()));
                 return null;
@@ -259,17 +259,17 @@ final class TortureClients implements AutoCloseable {
             outcome = Outcome.UNKNOWN;
         }
         if (action != Action.READ) {
-            sights.remove(register.name);
+            observations.remove(register.name);
         }
         long end = System.nanoTime() - origin;
-        return new Operation(client, manager, action, expected, value, version, begin, end, outcome);
+        return new RegisterOperation(client, manager, action, expected, value, version, begin, end, outcome);
     }
 
     private void fail(String how) {
         failures.computeIfAbsent(how, key -> new LongAdder()).increment();
     }
 
-    private static Outcome outcome(Action action, Answer answer) {
+    private static Outcome outcome(Action action, Response answer) {
         if (answer.status() / 100 == 2) {
             return Outcome.DONE;
         }
@@ -282,7 +282,7 @@ final class TortureClients implements AutoCloseable {
     }
 
     /** Whether a manager said that it is none yet, which it does before it asks the leader for anything. */
-    private static boolean wasNotTried(Answer answer) {
+    private static boolean wasNotTried(Response answer) {
         return answer.body().contains("This node is not a swarm manager");
     }
 
@@ -290,14 +290,14 @@ final class TortureClients implements AutoCloseable {
         return body.length() > 160 ? body.substring(0, 160) : body.strip();
     }
 
-    private static Sight sight(String body) throws IOException {
+    private static Observation parseObservation(String body) throws IOException {
         Matcher id = ID.matcher(body);
         Matcher version = VERSION.matcher(body);
         Matcher value = VALUE.matcher(body);
         if (!id.find() || !version.find() || !value.find()) {
             throw new IOException("no register, but: " + body);
         }
-        return new Sight(id.group(1), Long.parseLong(version.group(1)), value.group(1));
+        return new Observation(id.group(1), Long.parseLong(version.group(1)), value.group(1));
     }
 
     private static String spec(Register register, String value, Random random) {
@@ -313,7 +313,7 @@ final class TortureClients implements AutoCloseable {
     /**
      * Removes what is left of a register whose history is over, so that the state stays small; as far as that works.
      */
-    private void forget(int manager, Register register) {
+    private void deleteRegister(int manager, Register register) {
         try {
             managers.get(manager - 1)
                     .send("DELETE", "/" + register.kind + "/" + register.name, "", Duration.ofSeconds(2));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("it asks for answers in time, whatever it breaks")
 class TortureTest {
     @Test
-    void whatClientsSeeIsLinearizableWhateverBreaks() {
+    void historyIsLinearizableUnderFaults() {
         long seed = System.nanoTime() / 1000 % 1_000_000_000;
         Path folder = Path.of(System.getProperty("skep.home"), "target/torture/" + seed);
         try (Lab lab = new Lab("tortu", "10.98.0")) {

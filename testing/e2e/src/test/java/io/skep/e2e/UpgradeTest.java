@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A rolling upgrade of three managers from the last release, under traffic and with all features in use. */
-@ExtendWith(Evidence.class)
+@ExtendWith(FailureDiagnostics.class)
 class UpgradeTest {
     private static final String RELEASE = "dc20863";
     private static final String SERVER =
@@ -23,7 +23,7 @@ class UpgradeTest {
     };
 
     private final Lab lab = new Lab("upgr", "10.93.20");
-    private final Swarm swarm = new Swarm(lab);
+    private final LabSwarm swarm = new LabSwarm(lab);
 
     @AfterEach
     void close() {
@@ -43,23 +43,23 @@ class UpgradeTest {
     void managersAreUpgradedOneAtATimeWithoutLosingARequest() throws Exception {
         String released = releasedSkepd();
         form(released);
-        Host first = lab.host(1);
-        Host second = lab.host(2);
-        Host third = lab.host(3);
+        LabHost first = lab.host(1);
+        LabHost second = lab.host(2);
+        LabHost third = lab.host(3);
 
         try (HttpLoad load = new HttpLoad(lab.hosts())) {
-            replace(second, Engine.skepd());
+            replace(second, EngineKind.skepd());
             useFeatures("a", second, first);
             assertThat(second.skep(NEW_GRANT).expectFailure())
                     .contains("needs feature level 3", "upgrade Skep on upgr1 (level 2), upgr3 (level 2)");
 
             // The first manager led; now either release may.
-            replace(first, Engine.skepd());
+            replace(first, EngineKind.skepd());
             useFeatures("b", third, first);
             assertThat(first.skep(NEW_GRANT).expectFailure()).contains("upgrade Skep on upgr3 (level 2)");
 
-            replace(third, Engine.skepd());
-            load.end();
+            replace(third, EngineKind.skepd());
+            load.stopAndJoin();
             assertThat(load.failures).isEmpty();
             assertThat(load.answered).hasValueGreaterThan(100);
         }
@@ -68,7 +68,7 @@ class UpgradeTest {
 
         // No feature of the new level is in use yet.
         replace(third, released);
-        replace(third, Engine.skepd());
+        replace(third, EngineKind.skepd());
 
         first.skep(NEW_GRANT).expect();
         downgradesAreRefused(third, released);
@@ -76,7 +76,7 @@ class UpgradeTest {
 
     private void form(String skepd) {
         for (int i = 1; i <= 3; i++) {
-            Host host = lab.add(i);
+            LabHost host = lab.add(i);
             host.startRelease(skepd);
             host.load(lab.image());
             if (i == 1) {
@@ -86,7 +86,7 @@ class UpgradeTest {
                 swarm.join(host, "manager");
             }
         }
-        Host first = lab.host(1);
+        LabHost first = lab.host(1);
         first.docker(
                         "service",
                         "create",
@@ -109,12 +109,12 @@ class UpgradeTest {
         lab.hosts().forEach(host -> HttpLoad.awaitServers(host, 3));
     }
 
-    private void replace(Host host, String skepd) {
+    private void replace(LabHost host, String skepd) {
         host.stop();
         host.startRelease(skepd);
         Await.untilEquals(
                 host.name() + " is a manager again",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 "active true",
                 () -> host.docker("info", "-f", "{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}}")
                         .expect());
@@ -122,7 +122,7 @@ class UpgradeTest {
     }
 
     /** Uses each feature through one manager, and checks its effect through a manager of the other release. */
-    private void useFeatures(String round, Host one, Host other) throws IOException {
+    private void useFeatures(String round, LabHost one, LabHost other) throws IOException {
         Path context = Files.createDirectory(lab.state().resolve(round));
         Path data = Files.writeString(context.resolve("data"), round);
         Files.writeString(context.resolve("Dockerfile"), "FROM bb:1\nCOPY data /built\n");
@@ -131,7 +131,7 @@ class UpgradeTest {
         one.docker("build", "-q", "-t", image, context.toString()).expect();
         Await.until(
                 "the registry takes the image",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> one.docker("push", "-q", image).status() == 0,
                 () -> one.docker("push", image).err());
         one.docker("secret", "create", "secret-" + round, data.toString()).expect();
@@ -144,7 +144,7 @@ class UpgradeTest {
         one.skep("net", "rotate-keys").expect();
         Await.untilEquals(
                 "the update has completed",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 "completed",
                 () -> other.docker("service", "inspect", "-f", "{{with .UpdateStatus}}{{.State}}{{end}}", "web")
                         .expect());
@@ -177,16 +177,16 @@ class UpgradeTest {
         }
     }
 
-    private void downgradesAreRefused(Host host, String released) throws IOException {
-        Path level = host.folder().resolve("data/swarm/raft/feature-level");
+    private void downgradesAreRefused(LabHost host, String released) throws IOException {
+        Path level = host.directory().resolve("data/swarm/raft/feature-level");
         Await.untilEquals(
                 "the level in use is stored",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 "3\n",
                 () -> Shell.run("cat", level.toString()).out());
         host.stop();
         Files.writeString(level, "99\n");
-        assertThat(host.exec(Engine.skepd(), "--data-root", host.folder() + "/data")
+        assertThat(host.exec(EngineKind.skepd(), "--data-root", host.directory() + "/data")
                         .expectFailure())
                 .contains("the cluster uses feature level 99");
         Files.writeString(level, "3\n");
@@ -194,7 +194,7 @@ class UpgradeTest {
         host.startRelease(released);
         Await.until(
                 "the old release stops at the log",
-                Swarm.SOON,
+                LabSwarm.SOON,
                 () -> Shell.run(
                                         "grep",
                                         "-q",
@@ -202,8 +202,8 @@ class UpgradeTest {
                                         host.log().toString())
                                 .status()
                         == 0,
-                host::evidence);
-        replace(host, Engine.skepd());
+                host::diagnostics);
+        replace(host, EngineKind.skepd());
         assertThat(host.skep("access", "ls").expect()).contains("ulimit:rtprio");
     }
 }

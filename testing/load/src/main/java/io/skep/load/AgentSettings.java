@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
  * @param statusesPerCall task statuses per call: 1 like Docker Engine, 100 like Skep's agent
  */
 record AgentSettings(int prepareMillis, int startMillis, int stopMillis, int statusesPerCall) {
-    long workMillis(TaskLife.Work work, RandomGenerator random) {
+    long workMillis(SimulatedTaskLifecycle.Work work, RandomGenerator random) {
         int mean = switch (work) {
             case NONE -> 0;
             case PREPARE -> prepareMillis;

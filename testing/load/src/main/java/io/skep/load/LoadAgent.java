@@ -4,11 +4,11 @@ import com.google.protobuf.Timestamp;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.netty.channel.EventLoop;
-import io.skep.certs.CertificateRequest;
-import io.skep.certs.JoinToken;
-import io.skep.certs.NodeCredentials;
-import io.skep.certs.TlsIdentity;
-import io.skep.certs.TlsMaterial;
+import io.skep.certs.swarm.CertificateRequest;
+import io.skep.certs.swarm.JoinToken;
+import io.skep.certs.swarm.NodeCredentials;
+import io.skep.certs.tls.TlsIdentity;
+import io.skep.certs.tls.TlsMaterial;
 import io.skep.wire.AssignmentChange;
 import io.skep.wire.AssignmentChange.AssignmentAction;
 import io.skep.wire.AssignmentsMessage;
@@ -54,7 +54,7 @@ import org.slf4j.LoggerFactory;
  * call it reports like Skep's agent.
  *
  * <p>A broken session is reopened on one of the last known managers, with Docker Engine's backoff. Confined to
- * {@link Links#loop}.
+ * {@link AgentChannels#loop}.
  */
 final class LoadAgent {
     private static final Logger LOG = LoggerFactory.getLogger(LoadAgent.class);
@@ -62,14 +62,14 @@ final class LoadAgent {
     private static final long BACKOFF_BASE_MILLIS = 100;
     private static final long BACKOFF_MAX_MILLIS = 8000;
 
-    private final Links links;
+    private final AgentChannels links;
     private final EventLoop loop;
-    private final Observations seen;
+    private final FleetStats seen;
     private final AgentSettings settings;
     private final NodeDescription description;
     private final RandomGenerator random;
-    private final Map<String, HeldTask> tasks = new HashMap<>();
-    private final ReportQueue reports = new ReportQueue();
+    private final Map<String, AssignedTask> tasks = new HashMap<>();
+    private final PendingStatusReports reports = new PendingStatusReports();
 
     private List<InetSocketAddress> managers;
     private @Nullable NodeCredentials credentials;
@@ -79,7 +79,7 @@ final class LoadAgent {
     private long backoffMillis;
     private boolean closed;
 
-    private static final class HeldTask {
+    private static final class AssignedTask {
         final String id;
         final String service;
         final String image;
@@ -93,7 +93,7 @@ final class LoadAgent {
         boolean working;
         boolean removed;
 
-        HeldTask(Task task) {
+        AssignedTask(Task task) {
             this.id = task.getId();
             this.service = task.getServiceAnnotations().getName();
             this.image = task.getSpec().getContainer().getImage();
@@ -102,8 +102,8 @@ final class LoadAgent {
     }
 
     LoadAgent(
-            Links links,
-            Observations seen,
+            AgentChannels links,
+            FleetStats seen,
             AgentSettings settings,
             InetSocketAddress manager,
             NodeDescription description,
@@ -119,11 +119,12 @@ final class LoadAgent {
 
     /** Gets a certificate and opens the first session; completes when the manager has told it what to run. */
     CompletableFuture<Void> join(JoinToken token, CertificateRequest request) {
-        return Joining.start(links, managers.getFirst(), token, request, random).thenCompose(accepted -> {
-            credentials = accepted;
-            identity = new TlsIdentity(TlsMaterial.of(accepted), links.clock());
-            return openSession().ready;
-        });
+        return AgentJoin.start(links, managers.getFirst(), token, request, random)
+                .thenCompose(accepted -> {
+                    credentials = accepted;
+                    identity = new TlsIdentity(TlsMaterial.of(accepted), links.clock());
+                    return openSession().ready;
+                });
     }
 
     /** Ends the session without a word, as an engine does that is switched off. */
@@ -174,9 +175,9 @@ final class LoadAgent {
     }
 
     private void update(Task told) {
-        HeldTask task = tasks.get(told.getId());
+        AssignedTask task = tasks.get(told.getId());
         if (task == null) {
-            task = new HeldTask(told);
+            task = new AssignedTask(told);
             if (told.getStatus().getState().getNumber() > TaskState.ASSIGNED_VALUE) {
                 task.state = told.getStatus().getState();
             }
@@ -189,20 +190,20 @@ final class LoadAgent {
     }
 
     private void remove(String id) {
-        HeldTask task = tasks.remove(id);
+        AssignedTask task = tasks.remove(id);
         if (task != null) {
             task.removed = true;
-            reports.forget(id);
+            reports.remove(id);
             uncount(task);
             seen.removed();
         }
     }
 
     /** Takes the steps that need no time, up to one that does. */
-    private void advance(HeldTask task) {
+    private void advance(AssignedTask task) {
         while (!task.working && !task.removed) {
-            TaskLife.Step step = TaskLife.next(task.state, task.desired);
-            if (TaskLife.isNothing(step)) {
+            SimulatedTaskLifecycle.Step step = SimulatedTaskLifecycle.next(task.state, task.desired);
+            if (SimulatedTaskLifecycle.isDone(step)) {
                 return;
             }
             long workMillis = settings.workMillis(step.work(), random);
@@ -215,7 +216,8 @@ final class LoadAgent {
                             task.working = false;
                             // What is wished may have changed meanwhile: a stop ends the work, nothing else does.
                             if (!task.removed
-                                    && TaskLife.next(task.state, task.desired).equals(step)) {
+                                    && SimulatedTaskLifecycle.next(task.state, task.desired)
+                                            .equals(step)) {
                                 reach(task, step);
                             }
                             advance(task);
@@ -226,7 +228,7 @@ final class LoadAgent {
         }
     }
 
-    private void reach(HeldTask task, TaskLife.Step step) {
+    private void reach(AssignedTask task, SimulatedTaskLifecycle.Step step) {
         task.state = step.next();
         if (task.state.getNumber() > TaskState.RUNNING_VALUE) {
             uncount(task);
@@ -266,29 +268,29 @@ final class LoadAgent {
         }
     }
 
-    private void taken(List<TaskStatusUpdate> updates) {
+    private void onReportAccepted(List<TaskStatusUpdate> updates) {
         seen.reported(updates.size());
         long now = System.nanoTime();
         for (TaskStatusUpdate update : updates) {
-            HeldTask task = tasks.get(update.getTaskId());
+            AssignedTask task = tasks.get(update.getTaskId());
             if (task != null
                     && !task.counted
                     && task.state == TaskState.RUNNING
                     && update.getStatus().getState() == TaskState.RUNNING) {
                 task.counted = true;
-                seen.runs(task.service, task.image, now);
+                seen.started(task.service, task.image, now);
             }
         }
     }
 
-    private void uncount(HeldTask task) {
+    private void uncount(AssignedTask task) {
         if (task.counted) {
             task.counted = false;
             seen.stopped(task.image);
         }
     }
 
-    private void lost(Session ended, Status status) {
+    private void onSessionLost(Session ended, Status status) {
         if (session != ended) {
             return;
         }
@@ -330,7 +332,7 @@ final class LoadAgent {
                             .setDescription(described)
                             .setSessionId(sessionId)
                             .build(),
-                    new Answer<SessionMessage>(loop, this::message, this::fail));
+                    new EventLoopObserver<SessionMessage>(loop, this::message, this::fail));
         }
 
         private void message(SessionMessage message) {
@@ -346,13 +348,13 @@ final class LoadAgent {
             backoffMillis = 0;
             dispatcher.assignments(
                     AssignmentsRequest.newBuilder().setSessionId(sessionId).build(),
-                    new Answer<AssignmentsMessage>(loop, this::assignments, this::fail));
+                    new EventLoopObserver<AssignmentsMessage>(loop, this::assignments, this::fail));
             LogBrokerGrpc.newStub(channel)
                     .listenSubscriptions(
                             ListenSubscriptionsRequest.getDefaultInstance(),
-                            new Answer<>(loop, subscription -> {}, this::fail));
-            beat();
-            for (HeldTask task : tasks.values()) {
+                            new EventLoopObserver<>(loop, subscription -> {}, this::fail));
+            heartbeat();
+            for (AssignedTask task : tasks.values()) {
                 if (task.reported != null) {
                     reports.offer(task.id, task.reported);
                 }
@@ -365,7 +367,7 @@ final class LoadAgent {
                 List<InetSocketAddress> found = peers.stream()
                         .map(peer -> peer.getPeer().getAddr())
                         .filter(address -> !address.isEmpty())
-                        .map(Endpoint::parse)
+                        .map(ManagerAddressParser::parse)
                         .toList();
                 if (!found.isEmpty()) {
                     managers = found;
@@ -387,7 +389,7 @@ final class LoadAgent {
             }
         }
 
-        private void beat() {
+        private void heartbeat() {
             if (over) {
                 return;
             }
@@ -397,13 +399,13 @@ final class LoadAgent {
                             HeartbeatRequest.newBuilder()
                                     .setSessionId(sessionId)
                                     .build(),
-                            Answer.<HeartbeatResponse>once(
+                            EventLoopObserver.<HeartbeatResponse>once(
                                     loop,
                                     response -> {
                                         var period = response.getPeriod();
                                         long nanos = period.getSeconds() * 1_000_000_000L + period.getNanos();
                                         var _ = loop.schedule(
-                                                this::beat, Math.max(nanos, 100_000_000L), TimeUnit.NANOSECONDS);
+                                                this::heartbeat, Math.max(nanos, 100_000_000L), TimeUnit.NANOSECONDS);
                                     },
                                     this::fail));
         }
@@ -419,11 +421,11 @@ final class LoadAgent {
                             .setSessionId(sessionId)
                             .addAllUpdates(updates)
                             .build(),
-                    Answer.once(
+                    EventLoopObserver.once(
                             loop,
                             response -> {
                                 reporting = false;
-                                taken(updates);
+                                onReportAccepted(updates);
                                 report();
                             },
                             status -> {
@@ -431,7 +433,7 @@ final class LoadAgent {
                                 if (status.getCode() == Status.Code.NOT_FOUND) {
                                     report();
                                 } else {
-                                    reports.putBack(updates);
+                                    reports.requeue(updates);
                                     fail(status);
                                 }
                             }));
@@ -445,7 +447,7 @@ final class LoadAgent {
             if (!ready.isDone()) {
                 LOG.info("failed to open an agent's first session: {}", status);
             }
-            lost(this, status);
+            onSessionLost(this, status);
         }
 
         void end() {

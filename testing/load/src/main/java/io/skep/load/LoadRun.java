@@ -1,6 +1,6 @@
 package io.skep.load;
 
-import io.skep.certs.JoinToken;
+import io.skep.certs.swarm.JoinToken;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
 import java.net.URLEncoder;
@@ -46,7 +46,7 @@ final class LoadRun {
     record Plan(
             List<InetSocketAddress> managers,
             JoinToken token,
-            DockerApi.Target api,
+            TimedApiClient.Target api,
             int agents,
             int agentsFirst,
             int tasks,
@@ -83,11 +83,11 @@ final class LoadRun {
         result.put("tasks", plan.tasks());
         result.put("services", plan.services());
         result.put("statusesPerCall", plan.agentSettings().statusesPerCall());
-        say("generating keys for " + plan.agents() + " agents");
-        try (DockerApi api = new DockerApi(plan.api());
-                DockerApi probeApi = new DockerApi(plan.api());
-                Fleet fleet =
-                        new Fleet(plan.managers(), plan.token(), plan.agents(), plan.agentSettings(), plan.seed())) {
+        printProgress("generating keys for " + plan.agents() + " agents");
+        try (TimedApiClient api = new TimedApiClient(plan.api());
+                TimedApiClient probeApi = new TimedApiClient(plan.api());
+                AgentFleet fleet = new AgentFleet(
+                        plan.managers(), plan.token(), plan.agents(), plan.agentSettings(), plan.seed())) {
             if (!api.getList("list", "/services?filters=" + filter("name", PREFIX))
                     .isEmpty()) {
                 throw new LoadException("services named " + PREFIX + "* already exist; remove them first");
@@ -111,7 +111,7 @@ final class LoadRun {
             Map<String, Object> calls = new LinkedHashMap<>();
             latencies.forEach((name, times) -> calls.put(name, percentiles(times)));
             result.put("api", calls);
-            Observations seen = fleet.ask(Function.identity());
+            FleetStats seen = fleet.query(Function.identity());
             result.put("reports", seen.reports());
             result.put("reportCalls", seen.reportCalls());
             result.put("sessionsLost", seen.sessionsLost());
@@ -126,9 +126,9 @@ final class LoadRun {
         return result;
     }
 
-    private void join(String name, Fleet fleet, DockerApi api, int from, int to)
+    private void join(String name, AgentFleet fleet, TimedApiClient api, int from, int to)
             throws LoadException, InterruptedException {
-        say("joining " + (to - from) + " agents");
+        printProgress("joining " + (to - from) + " agents");
         Phase phase = new Phase(name, to - from);
         fleet.join(from, to, plan.joinParallel());
         phase.agentsDone();
@@ -144,7 +144,7 @@ final class LoadRun {
         phase.apiDone();
     }
 
-    private void steps(Fleet fleet, DockerApi api, ManagerProcesses.@Nullable Memory joined, Probe probe)
+    private void steps(AgentFleet fleet, TimedApiClient api, ManagerProcesses.@Nullable Memory joined, Probe probe)
             throws LoadException, InterruptedException {
         for (Step step : plan.steps()) {
             switch (step) {
@@ -169,17 +169,17 @@ final class LoadRun {
         }
     }
 
-    private void create(Fleet fleet, DockerApi api) throws LoadException, InterruptedException {
-        say("creating " + plan.tasks() + " tasks");
+    private void create(AgentFleet fleet, TimedApiClient api) throws LoadException, InterruptedException {
+        printProgress("creating " + plan.tasks() + " tasks");
         long logBefore = processes.logBytes();
-        long reportsBefore = fleet.ask(Observations::reports);
-        long callsBefore = fleet.ask(Observations::reportCalls);
+        long reportsBefore = fleet.query(FleetStats::reports);
+        long callsBefore = fleet.query(FleetStats::reportCalls);
         Phase phase = new Phase("create", plan.tasks());
         for (int i = 0; i < plan.services(); i++) {
             String name = PREFIX + i;
             long now = System.nanoTime();
-            fleet.ask(seen -> {
-                seen.serviceAsked(name, now);
+            fleet.query(seen -> {
+                seen.serviceCreated(name, now);
                 return true;
             });
             Map<String, Object> answer = api.post("service create", "/services/create", spec(name, IMAGE, replicas(i)));
@@ -187,28 +187,28 @@ final class LoadRun {
         }
         await(fleet, "all tasks are running", seen -> seen.running() >= plan.tasks());
         phase.agentsDone();
-        fleet.ask(seen -> {
+        fleet.query(seen -> {
             seen.stopTiming();
             return true;
         });
         awaitRunning(api, plan.tasks());
         phase.apiDone();
-        result.put("createToAssigned", percentiles(fleet.ask(Observations::toAssigned)));
-        result.put("createToRunning", percentiles(fleet.ask(Observations::toRunning)));
+        result.put("createToAssigned", percentiles(fleet.query(FleetStats::toAssigned)));
+        result.put("createToRunning", percentiles(fleet.query(FleetStats::toRunning)));
         result.put(
-                "reportsPerTask", rounded((fleet.ask(Observations::reports) - reportsBefore) / (double) plan.tasks()));
+                "reportsPerTask", rounded((fleet.query(FleetStats::reports) - reportsBefore) / (double) plan.tasks()));
         result.put(
                 "reportCallsPerTask",
-                rounded((fleet.ask(Observations::reportCalls) - callsBefore) / (double) plan.tasks()));
-        if (processes.hasFolders()) {
+                rounded((fleet.query(FleetStats::reportCalls) - callsBefore) / (double) plan.tasks()));
+        if (processes.hasLogDirectories()) {
             result.put("logBytesPerTask", rounded((processes.logBytes() - logBefore) / (double) plan.tasks()));
         }
     }
 
     /** The first service gets a tenth of all tasks more, and loses them again. */
-    private void scale(Fleet fleet, DockerApi api) throws LoadException, InterruptedException {
+    private void scale(AgentFleet fleet, TimedApiClient api) throws LoadException, InterruptedException {
         int more = Math.max(1, plan.tasks() / 10);
-        say("scaling by " + more + " tasks");
+        printProgress("scaling by " + more + " tasks");
         Phase up = new Phase("scaleUp", more);
         change(api, PREFIX + 0, spec(PREFIX + 0, IMAGE, replicas(0) + more));
         await(fleet, "the new tasks are running", seen -> seen.running() >= plan.tasks() + more);
@@ -217,15 +217,15 @@ final class LoadRun {
         up.apiDone();
         Phase down = new Phase("scaleDown", more);
         change(api, PREFIX + 0, spec(PREFIX + 0, IMAGE, replicas(0)));
-        await(fleet, "the extra tasks are removed", seen -> seen.held() <= plan.tasks());
+        await(fleet, "the extra tasks are removed", seen -> seen.assignedTasks() <= plan.tasks());
         down.agentsDone();
         awaitRunning(api, plan.tasks());
         down.apiDone();
     }
 
-    private void update(Fleet fleet, DockerApi api) throws LoadException, InterruptedException {
+    private void update(AgentFleet fleet, TimedApiClient api) throws LoadException, InterruptedException {
         int count = replicas(0);
-        say("updating " + count + " tasks");
+        printProgress("updating " + count + " tasks");
         Phase phase = new Phase("update", count);
         change(api, PREFIX + 0, spec(PREFIX + 0, IMAGE_NEXT, count));
         await(fleet, "all tasks of the service run the new image", seen -> seen.runningOf(IMAGE_NEXT) >= count);
@@ -234,13 +234,13 @@ final class LoadRun {
         phase.apiDone();
     }
 
-    private void remove(Fleet fleet, DockerApi api) throws LoadException, InterruptedException {
-        say("removing all services");
+    private void remove(AgentFleet fleet, TimedApiClient api) throws LoadException, InterruptedException {
+        printProgress("removing all services");
         Phase phase = new Phase("remove", plan.tasks());
         for (String name : serviceIds.keySet()) {
             api.delete("service remove", "/services/" + name);
         }
-        await(fleet, "all tasks are removed", seen -> seen.held() == 0);
+        await(fleet, "all tasks are removed", seen -> seen.assignedTasks() == 0);
         phase.agentsDone();
         until(
                 "the API lists no tasks",
@@ -269,7 +269,7 @@ final class LoadRun {
                 Map.of("Mode", "dnsrr"));
     }
 
-    private static void change(DockerApi api, String name, Map<String, Object> spec)
+    private static void change(TimedApiClient api, String name, Map<String, Object> spec)
             throws LoadException, InterruptedException {
         Map<String, Object> service = api.getObject("service inspect", "/services/" + name);
         if (!(service.get("Version") instanceof Map<?, ?> version) || !(version.get("Index") instanceof Number index)) {
@@ -279,7 +279,7 @@ final class LoadRun {
                 "service update", "/services/" + service.get("ID") + "/update?version=" + index.longValue(), spec);
     }
 
-    private void awaitRunning(DockerApi api, int count) throws LoadException, InterruptedException {
+    private void awaitRunning(TimedApiClient api, int count) throws LoadException, InterruptedException {
         until("the API reports " + count + " running tasks", () -> {
             long running = 0;
             for (Map<String, Object> service :
@@ -307,17 +307,17 @@ final class LoadRun {
         }
     }
 
-    private void await(Fleet fleet, String what, Function<Observations, Boolean> reached)
+    private void await(AgentFleet fleet, String what, Function<FleetStats, Boolean> reached)
             throws LoadException, InterruptedException {
         try {
             fleet.when(reached).get(plan.timeoutSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             throw new IllegalStateException(e.getCause());
         } catch (TimeoutException e) {
-            Observations seen = fleet.ask(Function.identity());
+            FleetStats seen = fleet.query(Function.identity());
             throw new LoadException(
                     "timed out after " + plan.timeoutSeconds() + " s waiting until " + what + ": the agents have "
-                            + seen.held() + " tasks, " + seen.running() + " running; " + seen.ready()
+                            + seen.assignedTasks() + " tasks, " + seen.running() + " running; " + seen.ready()
                             + " agents have a session",
                     e);
         }
@@ -327,7 +327,7 @@ final class LoadRun {
         if (plan.idleSeconds() == 0 || processes.isEmpty()) {
             return;
         }
-        say("idling for " + plan.idleSeconds() + " s");
+        printProgress("idling for " + plan.idleSeconds() + " s");
         List<Double> before = processes.cpuSeconds();
         long begin = System.nanoTime();
         Thread.sleep(TimeUnit.SECONDS.toMillis(plan.idleSeconds()));
@@ -379,7 +379,7 @@ final class LoadRun {
         return URLEncoder.encode("{\"" + key + "\":[\"" + value + "\"]}", StandardCharsets.UTF_8);
     }
 
-    private void say(String what) {
+    private void printProgress(String what) {
         progress.println("load: " + what);
         progress.flush();
     }
@@ -419,20 +419,20 @@ final class LoadRun {
                 figures.put("cpuMillisEach", rounded(1000 * sum / units));
             }
             result.put(name, figures);
-            say(name + ": " + figures);
+            printProgress(name + ": " + figures);
         }
     }
 
     /** Polls the API while services change, like a user who watches their progress. */
     private final class Probe implements AutoCloseable {
-        private final DockerApi api;
+        private final TimedApiClient api;
         private final Map<String, Latencies> into;
         private final CountDownLatch end = new CountDownLatch(1);
         private final Thread thread =
                 Thread.ofPlatform().daemon().name("load-probe").unstarted(this::run);
         private volatile boolean paused;
 
-        Probe(DockerApi api, Map<String, Latencies> into) {
+        Probe(TimedApiClient api, Map<String, Latencies> into) {
             this.api = api;
             this.into = into;
         }
@@ -457,7 +457,7 @@ final class LoadRun {
                     }
                 }
             } catch (LoadException e) {
-                say("background API request failed: " + e.getMessage());
+                printProgress("background API request failed: " + e.getMessage());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

@@ -2,7 +2,7 @@ package io.skep.load;
 
 import io.avaje.json.mapper.JsonMapper;
 import io.skep.certs.CredentialException;
-import io.skep.certs.JoinToken;
+import io.skep.certs.swarm.JoinToken;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
@@ -183,7 +183,7 @@ public final class Main implements Callable<Integer> {
     static int run(PrintWriter out, PrintWriter err, String... arguments) {
         // Not a subcommand of picocli's: the options that a run must have would be demanded of it as well.
         boolean table = arguments.length > 0 && arguments[0].equals("table");
-        return new CommandLine(table ? new Table() : new Main())
+        return new CommandLine(table ? new TableCommand() : new Main())
                 .setOut(out)
                 .setErr(err)
                 .setUsageHelpAutoWidth(true)
@@ -244,7 +244,7 @@ public final class Main implements Callable<Integer> {
         }
         try {
             List<InetSocketAddress> addresses =
-                    managers.stream().map(Endpoint::parse).toList();
+                    managers.stream().map(ManagerAddressParser::parse).toList();
             List<LoadRun.Step> wanted = new ArrayList<>();
             for (String step : steps) {
                 wanted.add(step(step));
@@ -252,7 +252,7 @@ public final class Main implements Callable<Integer> {
             return new LoadRun.Plan(
                     addresses,
                     JoinToken.parse(token),
-                    DockerApi.Target.parse(api, apiCertificates),
+                    TimedApiClient.Target.parse(api, apiCertificates),
                     agents,
                     agentsFirst,
                     tasks,
@@ -292,7 +292,7 @@ public final class Main implements Callable<Integer> {
             name = "load table",
             description = "Prints results written by --json as one Markdown table.",
             mixinStandardHelpOptions = true)
-    static final class Table implements Callable<Integer> {
+    static final class TableCommand implements Callable<Integer> {
         @Spec
         private CommandSpec spec = CommandSpec.create();
 

@@ -34,7 +34,7 @@ final class ManagerProcesses {
     record Memory(long anonymousBytes, long proportionalBytes, long heapBytes) {}
 
     private final List<Long> pids;
-    private final List<Path> folders;
+    private final List<Path> directories;
 
     /**
      * Takes the processes to look at.
@@ -43,11 +43,11 @@ final class ManagerProcesses {
      */
     ManagerProcesses(List<Long> pids, List<Path> folders) throws LoadException {
         this.pids = List.copyOf(pids);
-        this.folders = List.copyOf(folders);
+        this.directories = List.copyOf(folders);
         cpuSeconds();
-        for (Path folder : folders) {
-            if (!Files.isDirectory(folder)) {
-                throw new LoadException("directory " + folder + " does not exist");
+        for (Path directory : folders) {
+            if (!Files.isDirectory(directory)) {
+                throw new LoadException("directory " + directory + " does not exist");
             }
         }
     }
@@ -56,8 +56,8 @@ final class ManagerProcesses {
         return pids.isEmpty();
     }
 
-    boolean hasFolders() {
-        return !folders.isEmpty();
+    boolean hasLogDirectories() {
+        return !directories.isEmpty();
     }
 
     /** Returns the CPU time used so far by each manager, as user and as kernel. */
@@ -152,9 +152,9 @@ final class ManagerProcesses {
     /** Returns the bytes of all files in the folders of the logs. */
     long logBytes() throws LoadException {
         long[] sum = {0};
-        for (Path folder : folders) {
+        for (Path directory : directories) {
             try {
-                Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+                Files.walkFileTree(directory, new SimpleFileVisitor<>() {
                     @Override
                     public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
                         sum[0] += usedBytes(file, attributes.size());
@@ -168,7 +168,7 @@ final class ManagerProcesses {
                     }
                 });
             } catch (IOException e) {
-                throw new LoadException("failed to read directory " + folder + ": " + e.getMessage(), e);
+                throw new LoadException("failed to read directory " + directory + ": " + e.getMessage(), e);
             }
         }
         return sum[0];

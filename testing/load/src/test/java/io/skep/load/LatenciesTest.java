@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class LatenciesTest {
     @Test
-    void percentilesAreThoseOfAllDurations() {
+    void computesExactPercentiles() {
         Latencies latencies = new Latencies();
         for (int i = 1000; i >= 1; i--) {
             latencies.add(i * 1_000_000L);
@@ -21,7 +21,7 @@ class LatenciesTest {
     }
 
     @Test
-    void ofNothingThereIsNone() {
+    void percentileOfNoSamplesIsNaN() {
         assertThat(new Latencies().percentileMillis(50)).isNaN();
     }
 }

@@ -36,7 +36,7 @@ class MainTest {
     }
 
     @Test
-    void tellsInOneLineWhatIsWrong() {
+    void reportsUsageErrorsInOneLine() {
         assertThat(run().err()).contains("'--manager=HOST:PORT'").contains("see: load --help");
         assertThat(runWith("--manager=127.0.0.1:x").err()).startsWith("load: invalid port \"x\" in \"127.0.0.1:x\"");
         assertThat(runWith("--token=secret").err())
@@ -51,7 +51,7 @@ class MainTest {
     }
 
     @Test
-    void tellsThatTheApiIsNotThere(@TempDir Path folder) {
+    void reportsUnreachableApi(@TempDir Path folder) {
         Outcome outcome = runWith("--api=unix://" + folder.resolve("socket"));
 
         assertThat(outcome.code()).isEqualTo(1);

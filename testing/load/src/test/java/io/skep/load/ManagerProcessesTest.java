@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ManagerProcessesTest {
     @Test
-    void readsTimesWhateverTheNameOfTheProcess() {
+    void parsesCpuTimeForAnyProcessName() {
         String stat = "42 (a (strange) name) S 1 42 42 0 -1 4194560 1 2 3 4 250 150 7 8 20 0 9 0 100 1 1";
 
         assertThat(ManagerProcesses.cpuSeconds(stat)).isEqualTo(4.0);
@@ -24,7 +24,7 @@ class ManagerProcessesTest {
     }
 
     @Test
-    void zerosAtTheEndOfALogAreNotUsed(@TempDir Path folder) throws Exception {
+    void ignoresTrailingZerosOfLog(@TempDir Path folder) throws Exception {
         Path log = folder.resolve("log");
         byte[] content = new byte[200_000];
         content[70_000] = 1;
@@ -36,7 +36,7 @@ class ManagerProcessesTest {
     }
 
     @Test
-    void looksAtALivingProcess() throws Exception {
+    void inspectsRunningProcess() throws Exception {
         ManagerProcesses self =
                 new ManagerProcesses(List.of(ProcessHandle.current().pid()), List.of());
 
@@ -44,7 +44,7 @@ class ManagerProcessesTest {
     }
 
     @Test
-    void refusesWhatIsNotThere(@TempDir Path folder) {
+    void rejectsMissingProcessOrDirectory(@TempDir Path folder) {
         assertThatThrownBy(() -> new ManagerProcesses(List.of(99_999_999L), List.of()))
                 .isInstanceOf(LoadException.class)
                 .hasMessageContaining("99999999");

@@ -1,6 +1,12 @@
 package io.skep.simulation;
 
-import io.skep.simulation.World.Result;
+import io.skep.simulation.cluster.PlanShrinker;
+import io.skep.simulation.cluster.SimulatedCluster;
+import io.skep.simulation.cluster.SimulatedCluster.Result;
+import io.skep.simulation.environment.InvariantViolation;
+import io.skep.simulation.mutation.MutationTesting;
+import io.skep.simulation.mutation.PlantedBugRunner;
+import io.skep.simulation.workload.Plan;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -106,7 +112,7 @@ public final class Simulate {
     }
 
     private int one(Plan plan, boolean trace) {
-        Result result = World.run(plan, trace ? out::println : null);
+        Result result = SimulatedCluster.run(plan, trace ? out::println : null);
         out.printf(
                 Locale.ROOT,
                 "seed %d: %s; %.1f s, %d events, fingerprint %016x: %s%n",
@@ -119,8 +125,8 @@ public final class Simulate {
         return result.violation() == null ? 0 : 1;
     }
 
-    private static Planting planting() {
-        return new Planting(
+    private static PlantedBugRunner planting() {
+        return new PlantedBugRunner(
                 Path.of(System.getProperty("skep.home", ".")), System.getProperty("java.class.path"), Simulate.class);
     }
 
@@ -153,7 +159,7 @@ public final class Simulate {
         double virtual = 0;
         int failed = 0;
         for (long seed = start; done < count && System.nanoTime() - end < 0 && !(stop && failed > 0); seed++) {
-            Result result = World.run(Plan.of(seed), null);
+            Result result = SimulatedCluster.run(Plan.of(seed), null);
             done++;
             events += result.events();
             virtual += result.nanos() / 1e9;
@@ -188,17 +194,17 @@ public final class Simulate {
 
     private int shrink(long seed, boolean trace) {
         Plan plan = Plan.of(seed);
-        Result result = World.run(plan, null);
-        Violation violation = result.violation();
+        Result result = SimulatedCluster.run(plan, null);
+        InvariantViolation violation = result.violation();
         if (violation == null) {
             out.println("seed " + seed + " passes: nothing to shrink");
             return 0;
         }
         out.printf(
                 "seed %d: %s%nshrinking %d actions%n",
-                seed, result.describe(), plan.deeds().size());
-        Plan smallest = new Shrink(out::println).shrink(plan, violation);
-        out.printf("minimal plan, %d actions:%n%s", smallest.deeds().size(), smallest.text());
+                seed, result.describe(), plan.actions().size());
+        Plan smallest = new PlanShrinker(out::println).shrink(plan, violation);
+        out.printf("minimal plan, %d actions:%n%s", smallest.actions().size(), smallest.text());
         return one(smallest, trace);
     }
 }

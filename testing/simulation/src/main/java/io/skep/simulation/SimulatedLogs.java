@@ -1,5 +1,6 @@
 package io.skep.simulation;
 
+import io.skep.simulation.environment.LogCapture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.IMarkerFactory;

@@ -3,7 +3,9 @@ package io.skep.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.skep.simulation.World.Result;
+import io.skep.simulation.cluster.SimulatedCluster;
+import io.skep.simulation.cluster.SimulatedCluster.Result;
+import io.skep.simulation.workload.Plan;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
@@ -55,8 +57,8 @@ class SimulationTest {
 
     @ParameterizedTest
     @MethodSource("plans")
-    void whatWasOnceWrongStaysRight(Path plan) throws IOException {
-        Result result = World.run(Plan.parse(Files.readString(plan)), null);
+    void regressionPlanPasses(Path plan) throws IOException {
+        Result result = SimulatedCluster.run(Plan.parse(Files.readString(plan)), null);
         assertThat(result.describe()).isEqualTo("all invariants hold");
     }
 
@@ -65,28 +67,28 @@ class SimulationTest {
     void theSameSeedIsTheSameRun(long seed) {
         List<String> first = new ArrayList<>();
         List<String> second = new ArrayList<>();
-        Result one = World.run(Plan.of(seed), first::add);
-        Result other = World.run(Plan.of(seed), second::add);
+        Result one = SimulatedCluster.run(Plan.of(seed), first::add);
+        Result other = SimulatedCluster.run(Plan.of(seed), second::add);
         assertThat(second).isEqualTo(first);
         assertThat(other.fingerprint()).isEqualTo(one.fingerprint());
         assertThat(other.events()).isEqualTo(one.events());
     }
 
     @Test
-    void readingAlongChangesNothing() {
-        Result silent = World.run(Plan.of(5), null);
-        Result traced = World.run(Plan.of(5), line -> {});
+    void tracingDoesNotChangeTheRun() {
+        Result silent = SimulatedCluster.run(Plan.of(5), null);
+        Result traced = SimulatedCluster.run(Plan.of(5), line -> {});
         assertThat(traced.fingerprint()).isEqualTo(silent.fingerprint());
     }
 
     @Test
-    void aPlanIsItsText() {
+    void planRoundTripsThroughText() {
         Plan plan = Plan.of(7);
         assertThat(Plan.parse(plan.text())).isEqualTo(plan);
     }
 
     @Test
-    void freshSeedsKeepTheRules() throws IOException {
+    void freshSeedsPass() throws IOException {
         Duration time =
                 Duration.ofSeconds(Long.parseLong(System.getProperty("skep.simulation.seconds", SECONDS_DEFAULT)));
         long end = System.nanoTime() + time.toNanos();
@@ -94,7 +96,7 @@ class SimulationTest {
         System.out.println("seeds from " + start + " on");
         int runs = 0;
         for (long seed = start; System.nanoTime() - end < 0; seed++) {
-            Result result = World.run(Plan.of(seed), null);
+            Result result = SimulatedCluster.run(Plan.of(seed), null);
             if (result.violation() != null) {
                 fail(
                         "seed %1$d: %2$s%nreplay: bin/simulate --seed %1$d --trace%nshrink: bin/simulate --seed %1$d --shrink"
@@ -123,7 +125,8 @@ class SimulationTest {
     void anotherJvmSeesTheSameRun() throws Exception {
         long seed = 42;
         MessageDigest here = MessageDigest.getInstance("SHA-256");
-        World.run(Plan.of(seed), line -> here.update((line + System.lineSeparator()).getBytes(StandardCharsets.UTF_8)));
+        SimulatedCluster.run(
+                Plan.of(seed), line -> here.update((line + System.lineSeparator()).getBytes(StandardCharsets.UTF_8)));
         Process other = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:+UseSerialGC",

@@ -1,7 +1,7 @@
 package io.skep.control.access;
 
 import io.skep.common.Capabilities;
-import io.skep.common.Nearest;
+import io.skep.common.EditDistance;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -42,7 +42,7 @@ public final class Grants {
      * @throws IllegalArgumentException when it could never have an effect; the message says what is expected
      */
     public static String validated(String grant) {
-        if (grant.equals(Rights.ENVIRONMENT)) {
+        if (grant.equals(CallerPermissions.ENVIRONMENT)) {
             return grant;
         }
         int colon = grant.indexOf(':');
@@ -50,7 +50,8 @@ public final class Grants {
         String name = grant.substring(colon + 1);
         require(
                 KINDS.contains(kind) && !name.isEmpty(),
-                "expected " + Rights.ENVIRONMENT + ", or KIND:NAME where KIND is one of " + String.join(", ", KINDS));
+                "expected " + CallerPermissions.ENVIRONMENT + ", or KIND:NAME where KIND is one of "
+                        + String.join(", ", KINDS));
         switch (kind) {
             case "capability" -> {
                 name = Capabilities.canonical(name);
@@ -68,7 +69,7 @@ public final class Grants {
             }
             case "mount" ->
                 require(
-                        name.startsWith("/") && VolumeLimits.isLiteralPath(name),
+                        name.startsWith("/") && MountPolicy.isLiteralPath(name),
                         "expected an absolute path without .. or templates");
             case "port" ->
                 require(
@@ -82,7 +83,7 @@ public final class Grants {
                         "expected a namespaced kernel parameter without a value, such as sysctl:net.core.somaxconn");
             case "ulimit" -> {
                 name = name.toLowerCase(Locale.ROOT);
-                require(Ulimits.KNOWN.contains(name), "unknown ulimit" + suggestion(name, Ulimits.KNOWN));
+                require(UlimitPolicy.KNOWN.contains(name), "unknown ulimit" + suggestion(name, UlimitPolicy.KNOWN));
             }
             default -> {
                 // The name of an object or plugin, which may be created later.
@@ -92,7 +93,7 @@ public final class Grants {
     }
 
     private static String suggestion(String name, Collection<String> known) {
-        return "; did you mean " + Nearest.to(name, known.stream()) + "?";
+        return "; did you mean " + EditDistance.closest(name, known.stream()) + "?";
     }
 
     private static void require(boolean valid, String expected) {

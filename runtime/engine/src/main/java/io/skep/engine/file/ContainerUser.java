@@ -26,11 +26,11 @@ public record ContainerUser(long uid, long gid, List<Long> groups, String home) 
     /**
      * Finds a user.
      *
-     * @param asked {@code user}, {@code user:group}, with names or numbers; empty for root
+     * @param spec {@code user}, {@code user:group}, with names or numbers; empty for root
      * @param groupAdd names or numbers of further groups
      * @throws EngineException INVALID when a name is not known in the image
      */
-    public static ContainerUser find(String asked, List<String> groupAdd, RootFiles files) {
+    public static ContainerUser find(String spec, List<String> groupAdd, LayeredFileReader files) {
         List<String[]> users;
         List<String[]> groups;
         try {
@@ -40,9 +40,9 @@ public record ContainerUser(long uid, long gid, List<Long> groups, String home) 
             throw EngineException.internal(
                     "failed to read /etc/passwd or /etc/group of the image: " + e.getMessage(), e);
         }
-        int colon = asked.indexOf(':');
-        String userName = colon < 0 ? asked : asked.substring(0, colon);
-        String groupName = colon < 0 ? "" : asked.substring(colon + 1);
+        int colon = spec.indexOf(':');
+        String userName = colon < 0 ? spec : spec.substring(0, colon);
+        String groupName = colon < 0 ? "" : spec.substring(colon + 1);
 
         String[] user = userName.isEmpty() ? byId(users, 0) : byName(users, userName);
         Optional<Long> number = number(userName);
@@ -54,13 +54,13 @@ public record ContainerUser(long uid, long gid, List<Long> groups, String home) 
         }
         long uid = user != null ? id(user, 2) : number.orElse(0L);
         long gid = user != null ? id(user, 3) : 0;
-        List<Long> further = new ArrayList<>();
+        List<Long> additional = new ArrayList<>();
         if (groupName.isEmpty()) {
             if (user != null) {
                 String login = user[0];
                 for (String[] group : groups) {
                     if (group.length > 3 && List.of(group[3].split(",", -1)).contains(login)) {
-                        further.add(id(group, 2));
+                        additional.add(id(group, 2));
                     }
                 }
             }
@@ -68,12 +68,12 @@ public record ContainerUser(long uid, long gid, List<Long> groups, String home) 
             gid = group(groups, groupName);
         }
         for (String added : groupAdd) {
-            further.add(group(groups, added));
+            additional.add(group(groups, added));
         }
         // Otherwise a process could leave its own group, and pass where that one is refused.
-        further.add(gid);
+        additional.add(gid);
         String home = user != null && user.length > 5 && !user[5].isEmpty() ? user[5] : "/";
-        return new ContainerUser(uid, gid, List.copyOf(new TreeSet<>(further)), home);
+        return new ContainerUser(uid, gid, List.copyOf(new TreeSet<>(additional)), home);
     }
 
     private static long group(List<String[]> groups, String name) {

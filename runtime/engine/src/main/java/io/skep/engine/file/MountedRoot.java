@@ -17,9 +17,9 @@ import java.util.UUID;
  */
 public final class MountedRoot implements Closeable {
     private final Path target;
-    private final Root root;
+    private final ConfinedRoot root;
 
-    private MountedRoot(Path target, Root root) {
+    private MountedRoot(Path target, ConfinedRoot root) {
         this.target = target;
         this.root = root;
     }
@@ -33,9 +33,9 @@ public final class MountedRoot implements Closeable {
         Path target = folder.resolve(UUID.randomUUID().toString());
         Files.createDirectories(target);
         try {
-            Mountings.mount(rootfs, target, readOnly);
+            HostMounts.mount(rootfs, target, readOnly);
             LinuxFiles.mount("none", target, "", LinuxFiles.MS_REC | LinuxFiles.MS_PRIVATE, "");
-            return new MountedRoot(target, Root.of(target));
+            return new MountedRoot(target, ConfinedRoot.of(target));
         } catch (IOException e) {
             LinuxFiles.unmount(target, LinuxFiles.MNT_DETACH);
             Files.deleteIfExists(target);
@@ -44,7 +44,7 @@ public final class MountedRoot implements Closeable {
     }
 
     /** Takes away what was left mounted. */
-    public static void clear(Path folder) throws IOException {
+    public static void unmountStale(Path folder) throws IOException {
         if (!Files.isDirectory(folder)) {
             return;
         }
@@ -61,16 +61,16 @@ public final class MountedRoot implements Closeable {
         return target;
     }
 
-    public Root root() {
+    public ConfinedRoot root() {
         return root;
     }
 
     /** Mounts a folder or a file of the host, as it is in the container, whose place for it is made if need be. */
     public void bind(Path source, String destination, boolean readOnly) throws IOException {
         try {
-            LinuxFiles.close(root.open(Root.clean(destination), LinuxFiles.O_PATH));
+            LinuxFiles.close(root.open(ConfinedRoot.clean(destination), LinuxFiles.O_PATH));
         } catch (NoSuchFileException e) {
-            TreeArchive.makePlace(root, Root.clean(destination), Files.isDirectory(source));
+            TreeArchive.createMountPoint(root, ConfinedRoot.clean(destination), Files.isDirectory(source));
         }
         mount(source.toString(), destination, LinuxFiles.MS_BIND | LinuxFiles.MS_REC);
         if (readOnly) {
@@ -80,9 +80,9 @@ public final class MountedRoot implements Closeable {
     }
 
     private void mount(String source, String destination, long flags) throws IOException {
-        int place = root.open(Root.clean(destination), LinuxFiles.O_PATH);
+        int place = root.open(ConfinedRoot.clean(destination), LinuxFiles.O_PATH);
         try {
-            LinuxFiles.mount(source, Root.path(place), "", flags, "");
+            LinuxFiles.mount(source, ConfinedRoot.path(place), "", flags, "");
         } finally {
             LinuxFiles.close(place);
         }

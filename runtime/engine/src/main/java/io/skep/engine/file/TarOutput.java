@@ -59,14 +59,14 @@ final class TarOutput {
 
     /** Begins an entry; for a file, {@link #write} must follow with as many bytes as its status says. */
     void begin(Status status, String name, byte kind, String target, byte[] capability) throws IOException {
-        byte[] nameBytes = FileNames.bytes(name);
-        byte[] targetBytes = FileNames.bytes(target);
+        byte[] nameBytes = FileNames.encode(name);
+        byte[] targetBytes = FileNames.encode(target);
         Instant modified = status.modified().toInstant();
         extension.reset();
-        if (!hasRoom(nameBytes)) {
+        if (!fitsHeader(nameBytes)) {
             extend("path", nameBytes);
         }
-        if (!hasRoom(targetBytes)) {
+        if (!fitsHeader(targetBytes)) {
             extend("linkpath", targetBytes);
         }
         if (capability.length > 0) {
@@ -158,7 +158,7 @@ final class TarOutput {
         extension.writeBytes(PaxInput.record(record.toByteArray()));
     }
 
-    private static boolean hasRoom(byte[] name) {
+    private static boolean fitsHeader(byte[] name) {
         for (byte each : name) {
             if (each < 0) {
                 return false;

@@ -1,7 +1,7 @@
 package io.skep.engine.file;
 
 import io.skep.common.EngineException;
-import io.skep.engine.file.Root.Place;
+import io.skep.engine.file.ConfinedRoot.Entry;
 import io.skep.image.Compression;
 import io.skep.linux.FileNames;
 import io.skep.linux.FileStatus;
@@ -39,8 +39,8 @@ import org.apache.commons.compress.archivers.tar.TarUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and extracts tar archives of file trees under a {@link Root}, preserving owners, permissions, times, links,
- * devices and file capabilities.
+ * Creates and extracts tar archives of file trees under a {@link ConfinedRoot}, preserving owners, permissions, times,
+ * links, devices and file capabilities.
  *
  * <p>A hostile container may change the tree concurrently. So each directory is held open while it is read, its entries
  * are opened relative to it without following links, and a file is opened non-blocking and checked again before it is
@@ -64,7 +64,7 @@ public final class TreeArchive {
     private static final int LINK = 0120000;
     private static final int FILE = 0100000;
     private static final int BLOCK_DEVICE = 0060000;
-    private static final int FOLDER = 0040000;
+    private static final int DIRECTORY = 0040000;
     private static final int CHARACTER_DEVICE = 0020000;
     private static final int FIFO = 0010000;
 
@@ -90,7 +90,7 @@ public final class TreeArchive {
             long changedNanos) {
         public static Status of(Path path, LinkOption... options) throws IOException {
             try {
-                return of(FileStatus.of(FileNames.text(path), options.length == 0));
+                return of(FileStatus.of(FileNames.decode(path), options.length == 0));
             } catch (LinuxException e) {
                 throw translate(e, path);
             }
@@ -99,7 +99,7 @@ public final class TreeArchive {
         /** Returns what is at a path, or null; that costs less than a failure does. */
         public static @Nullable Status find(Path path) throws IOException {
             // With an absolute path the folder does not count.
-            FileStatus found = FileStatus.find(-1, FileNames.text(path.toAbsolutePath()));
+            FileStatus found = FileStatus.find(-1, FileNames.decode(path.toAbsolutePath()));
             return found == null ? null : of(found);
         }
 
@@ -118,7 +118,7 @@ public final class TreeArchive {
         }
 
         private static IOException translate(LinuxException e, Path path) {
-            return switch (e.number()) {
+            return switch (e.errno()) {
                 case LinuxException.ENOENT -> new NoSuchFileException(path.toString());
                 case LinuxException.ENOTDIR -> new NotDirectoryException(path.toString());
                 default -> new FileSystemException(path.toString(), null, e.getMessage());
@@ -129,8 +129,8 @@ public final class TreeArchive {
             return mode & KIND_MASK;
         }
 
-        public boolean isFolder() {
-            return kind() == FOLDER;
+        public boolean isDirectory() {
+            return kind() == DIRECTORY;
         }
 
         public boolean isFile() {
@@ -190,10 +190,10 @@ public final class TreeArchive {
             }
             Status status = Status.of(found);
             switch (status.kind()) {
-                case FOLDER -> folder(status, folder, name, entryName, depth);
+                case DIRECTORY -> folder(status, folder, name, entryName, depth);
                 case FILE -> file(status, folder, name, entryName);
                 case LINK -> {
-                    String target = FileNames.text(Files.readSymbolicLink(new Place(folder, name).path()));
+                    String target = FileNames.decode(Files.readSymbolicLink(new Entry(folder, name).path()));
                     put(status, entryName, TarConstants.LF_SYMLINK, target);
                 }
                 case BLOCK_DEVICE -> put(status, entryName, TarConstants.LF_BLK, "");
@@ -222,7 +222,7 @@ public final class TreeArchive {
             }
             if (!entryName.isEmpty()) {
                 put(status, entryName + "/", TarConstants.LF_DIR, "");
-                if (isLayer && isOpaque(new Place(folder, name).path())) {
+                if (isLayer && isOpaque(new Entry(folder, name).path())) {
                     put(status, entryName + "/" + WHITEOUT + WHITEOUT + ".opq", TarConstants.LF_NORMAL, "");
                 }
             }
@@ -239,9 +239,9 @@ public final class TreeArchive {
                 return;
             }
             try (DirectoryStream<Path> each =
-                    Files.newDirectoryStream(Root.path(fd).resolve("."))) {
+                    Files.newDirectoryStream(ConfinedRoot.path(fd).resolve("."))) {
                 List<String> names = new ArrayList<>();
-                each.forEach(path -> names.add(FileNames.text(path.getFileName())));
+                each.forEach(path -> names.add(FileNames.decode(path.getFileName())));
                 names.sort(null);
                 for (String child : names) {
                     write(fd, child, entryName.isEmpty() ? child : entryName + "/" + child, depth + 1);
@@ -263,7 +263,7 @@ public final class TreeArchive {
                 fd = LinuxFiles.openUnder(
                         folder, name, LinuxFiles.O_RDONLY | LinuxFiles.O_NONBLOCK | LinuxFiles.O_NOFOLLOW);
             } catch (LinuxException e) {
-                throw Root.translate(e, entryName);
+                throw ConfinedRoot.translate(e, entryName);
             }
             try {
                 // Nothing runs in a layer.
@@ -298,7 +298,7 @@ public final class TreeArchive {
      * @param name of the topmost entry; empty when only what is in the folder is wanted
      * @param enters whether folders of a file system, by its number, are entered
      */
-    public static void write(Place place, String name, LongPredicate enters, OutputStream out) throws IOException {
+    public static void write(Entry place, String name, LongPredicate enters, OutputStream out) throws IOException {
         write(place, name, enters, false, out);
     }
 
@@ -306,17 +306,18 @@ public final class TreeArchive {
      * Writes the upper folder of an overlay as a layer of an image: with marks for what is deleted, and whole seconds.
      */
     static void writeLayer(Path upper, OutputStream out) throws IOException {
-        try (Root root = Root.of(upper);
-                Place place = root.place("", true)) {
+        try (ConfinedRoot root = ConfinedRoot.of(upper);
+                Entry place = root.entry("", true)) {
             write(place, "", fileSystem -> true, true, out);
         }
     }
 
-    private static void write(Place place, String name, LongPredicate enters, boolean isLayer, OutputStream out)
+    private static void write(Entry place, String name, LongPredicate enters, boolean isLayer, OutputStream out)
             throws IOException {
         TarOutput tar = new TarOutput(out, !isLayer);
         try (Arena arena = Arena.ofConfined()) {
-            new Writer(tar, isLayer, enters, arena.allocate(CHUNK_BYTES)).write(place.folder(), place.name(), name, 0);
+            new Writer(tar, isLayer, enters, arena.allocate(CHUNK_BYTES))
+                    .write(place.directoryFd(), place.name(), name, 0);
         }
         tar.finish();
     }
@@ -338,10 +339,11 @@ public final class TreeArchive {
      *
      * @param root under which every name and link is resolved
      * @param folder path under the root where the archive is unpacked
-     * @param keepKinds whether a folder may not take the place of another file, nor the other way round
+     * @param noOverwriteDirNonDir whether a folder may not take the place of another file, nor the other way round
      */
-    public static void extract(Root root, String folder, InputStream in, boolean keepKinds) throws IOException {
-        extract(root, folder, in, keepKinds, null);
+    public static void extract(ConfinedRoot root, String folder, InputStream in, boolean noOverwriteDirNonDir)
+            throws IOException {
+        extract(root, folder, in, noOverwriteDirNonDir, null);
     }
 
     /**
@@ -350,11 +352,15 @@ public final class TreeArchive {
      * @param owner whom all that is unpacked belongs to; null for whoever the archive names
      */
     public static void extract(
-            Root root, String folder, InputStream in, boolean keepKinds, @Nullable ContainerUser owner)
+            ConfinedRoot root,
+            String folder,
+            InputStream in,
+            boolean noOverwriteDirNonDir,
+            @Nullable ContainerUser owner)
             throws IOException {
         TarArchiveInputStream tar = entries(in);
         Map<String, FileTime> folderTimes = new HashMap<>();
-        try (LastFolder last = new LastFolder(root, folder)) {
+        try (ParentDirectoryCache last = new ParentDirectoryCache(root, folder)) {
             TarArchiveEntry entry;
             while ((entry = next(tar)) != null) {
                 if (owner != null) {
@@ -362,25 +368,25 @@ public final class TreeArchive {
                     entry.setGroupId(owner.gid());
                 }
                 String given = name(entry.getName());
-                String name = Root.clean(given);
+                String name = ConfinedRoot.clean(given);
                 if (given.contains("..") && List.of(given.split("/", -1)).contains("..")) {
                     throw EngineException.invalid("invalid tar archive: entry name contains \"..\": " + given);
                 }
-                extract(root, folder, last.place(name), entry, tar, keepKinds);
+                extract(root, folder, last.place(name), entry, tar, noOverwriteDirNonDir);
                 if (entry.isDirectory()) {
-                    folderTimes.put(Root.clean(folder + "/" + name), entry.getLastModifiedTime());
+                    folderTimes.put(ConfinedRoot.clean(folder + "/" + name), entry.getLastModifiedTime());
                 }
             }
         }
         for (Map.Entry<String, FileTime> each : folderTimes.entrySet()) {
-            try (Place place = root.place(each.getKey(), false)) {
+            try (Entry place = root.entry(each.getKey(), false)) {
                 LinuxFiles.setModified(place.path(), each.getValue().toInstant());
             }
         }
     }
 
     static TarArchiveInputStream entries(InputStream in) throws IOException {
-        return new TarArchiveInputStream(new PaxInput(Compression.unpack(in)), StandardCharsets.ISO_8859_1.name());
+        return new TarArchiveInputStream(new PaxInput(Compression.decompress(in)), StandardCharsets.ISO_8859_1.name());
     }
 
     static @Nullable TarArchiveEntry next(TarArchiveInputStream tar) throws IOException {
@@ -393,14 +399,14 @@ public final class TreeArchive {
 
     /** Returns a name that was read byte by byte. */
     private static String name(String read) {
-        return FileNames.text(read.getBytes(StandardCharsets.ISO_8859_1));
+        return FileNames.decode(read.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /** Makes an empty folder or file, and the folders on the way to it. */
-    static void makePlace(Root root, String path, boolean folder) throws IOException {
-        makeFolders(root, "", folder ? path + "/." : path);
+    static void createMountPoint(ConfinedRoot root, String path, boolean folder) throws IOException {
+        createParents(root, "", folder ? path + "/." : path);
         if (!folder) {
-            try (Place place = root.place(path, false)) {
+            try (Entry place = root.entry(path, false)) {
                 Files.createFile(place.path());
             }
         }
@@ -410,35 +416,35 @@ public final class TreeArchive {
      * Keeps the parent directory of the last extracted entry open, because the entries of a directory are consecutive.
      * Wherever a container moves it meanwhile, it stays inside the container.
      */
-    private static final class LastFolder implements AutoCloseable {
-        private final Root root;
+    private static final class ParentDirectoryCache implements AutoCloseable {
+        private final ConfinedRoot root;
         private final String top;
-        private @Nullable Place last;
+        private @Nullable Entry last;
         private String parent = "";
 
-        LastFolder(Root root, String top) {
+        ParentDirectoryCache(ConfinedRoot root, String top) {
             this.root = root;
             this.top = top;
         }
 
         /** Returns the place of a name, which is good until the next call. */
-        Place place(String name) throws IOException {
-            String whole = Root.clean(top.isEmpty() ? name : top + "/" + name);
+        Entry place(String name) throws IOException {
+            String whole = ConfinedRoot.clean(top.isEmpty() ? name : top + "/" + name);
             int slash = whole.lastIndexOf('/');
             String wanted = whole.substring(0, Math.max(0, slash));
             if (last != null && parent.equals(wanted)) {
-                return new Place(last.folder(), whole.substring(slash + 1));
+                return new Entry(last.directoryFd(), whole.substring(slash + 1));
             }
             close();
             parent = wanted;
-            Place found = placeOf(root, top, name);
+            Entry found = resolveEntry(root, top, name);
             last = found;
             return found;
         }
 
         @Override
         public void close() throws IOException {
-            Place open = last;
+            Entry open = last;
             last = null;
             if (open != null) {
                 open.close();
@@ -447,28 +453,28 @@ public final class TreeArchive {
     }
 
     /** Returns the place of an entry, in a folder that is made when the archive does not name it itself. */
-    private static Place placeOf(Root root, String folder, String name) throws IOException {
-        String whole = Root.clean(folder + "/" + name);
+    private static Entry resolveEntry(ConfinedRoot root, String folder, String name) throws IOException {
+        String whole = ConfinedRoot.clean(folder + "/" + name);
         try {
-            return root.place(whole, false);
+            return root.entry(whole, false);
         } catch (NoSuchFileException e) {
-            makeFolders(root, folder, name);
-            return root.place(whole, false);
+            createParents(root, folder, name);
+            return root.entry(whole, false);
         }
     }
 
     /** Makes the folders that an archive does not name itself. */
-    private static void makeFolders(Root root, String folder, String name) throws IOException {
+    private static void createParents(ConfinedRoot root, String folder, String name) throws IOException {
         int slash = name.lastIndexOf('/');
         if (slash < 0) {
             return;
         }
         String parent = name.substring(0, slash);
         try {
-            LinuxFiles.close(root.open(Root.clean(folder + "/" + parent), LinuxFiles.O_PATH));
+            LinuxFiles.close(root.open(ConfinedRoot.clean(folder + "/" + parent), LinuxFiles.O_PATH));
         } catch (NoSuchFileException e) {
-            makeFolders(root, folder, parent);
-            try (Place place = root.place(Root.clean(folder + "/" + parent), false)) {
+            createParents(root, folder, parent);
+            try (Entry place = root.entry(ConfinedRoot.clean(folder + "/" + parent), false)) {
                 Files.createDirectory(place.path());
                 Files.setAttribute(place.path(), "unix:mode", 0755, LinkOption.NOFOLLOW_LINKS);
             } catch (FileAlreadyExistsException exists) {
@@ -479,7 +485,12 @@ public final class TreeArchive {
     }
 
     private static void extract(
-            Root root, String folder, Place place, TarArchiveEntry entry, TarArchiveInputStream tar, boolean keepKinds)
+            ConfinedRoot root,
+            String folder,
+            Entry place,
+            TarArchiveEntry entry,
+            TarArchiveInputStream tar,
+            boolean noOverwriteDirNonDir)
             throws IOException {
         if (place.name().isEmpty()) {
             // The folder itself: it keeps what it is.
@@ -487,10 +498,10 @@ public final class TreeArchive {
         }
         int mode = entry.getMode() & 07777;
         if (isContent(entry)) {
-            writeFile(place, entry, mode, tar, keepKinds);
+            writeFile(place, entry, mode, tar, noOverwriteDirNonDir);
             return;
         }
-        makeRoom(place, entry, keepKinds);
+        removeExisting(place, entry, noOverwriteDirNonDir);
         Path path = place.path();
         if (entry.isDirectory()) {
             try {
@@ -501,7 +512,7 @@ public final class TreeArchive {
         } else if (entry.isSymbolicLink()) {
             Files.createSymbolicLink(path, FileNames.path(name(entry.getLinkName())));
         } else if (entry.isLink()) {
-            try (Place target = root.place(Root.clean(folder + "/" + name(entry.getLinkName())), false)) {
+            try (Entry target = root.entry(ConfinedRoot.clean(folder + "/" + name(entry.getLinkName())), false)) {
                 Files.createLink(path, target.path());
             }
             return;
@@ -517,7 +528,7 @@ public final class TreeArchive {
             throw EngineException.invalid(
                     "failed to extract " + entry.getName() + ": unsupported tar entry type " + entry.getLinkFlag());
         }
-        own(place, entry, mode);
+        applyMetadata(place, entry, mode);
     }
 
     private static boolean isContent(TarArchiveEntry entry) {
@@ -531,15 +542,16 @@ public final class TreeArchive {
     }
 
     /** Deletes what is in the way of an entry; a folder stays where the archive has one, too. */
-    private static void makeRoom(Place place, TarArchiveEntry entry, boolean keepKinds) throws IOException {
+    private static void removeExisting(Entry place, TarArchiveEntry entry, boolean noOverwriteDirNonDir)
+            throws IOException {
         FileStatus there = place.find();
         if (there != null) {
-            boolean isFolder = Status.of(there).isFolder();
-            if (keepKinds && isFolder && !entry.isDirectory()) {
+            boolean isFolder = Status.of(there).isDirectory();
+            if (noOverwriteDirNonDir && isFolder && !entry.isDirectory()) {
                 throw EngineException.invalid("cannot overwrite directory \"" + place.name()
                         + "\" with non-directory \"" + entry.getName() + "\"");
             }
-            if (keepKinds && !isFolder && entry.isDirectory()) {
+            if (noOverwriteDirNonDir && !isFolder && entry.isDirectory()) {
                 throw EngineException.invalid("cannot overwrite non-directory \"" + place.name()
                         + "\" with directory \"" + entry.getName() + "\"");
             }
@@ -550,9 +562,9 @@ public final class TreeArchive {
     }
 
     private static void writeFile(
-            Place place, TarArchiveEntry entry, int mode, TarArchiveInputStream content, boolean keepKinds)
+            Entry place, TarArchiveEntry entry, int mode, TarArchiveInputStream content, boolean noOverwriteDirNonDir)
             throws IOException {
-        int fd = create(place, entry, keepKinds);
+        int fd = create(place, entry, noOverwriteDirNonDir);
         try (Arena arena = Arena.ofConfined()) {
             byte[] bytes = new byte[Math.clamp(entry.getSize(), 1, CHUNK_BYTES)];
             MemorySegment chunk = arena.allocate(bytes.length);
@@ -563,7 +575,7 @@ public final class TreeArchive {
                 }
             }
             String capability = entry.getExtraPaxHeader(CAPABILITY_HEADER);
-            LinuxFiles.describe(
+            LinuxFiles.setMetadata(
                     fd,
                     entry.getLongUserId(),
                     entry.getLongGroupId(),
@@ -578,29 +590,29 @@ public final class TreeArchive {
     }
 
     /** Makes a new file. Mostly there is none yet, so that is tried before anybody looks. */
-    private static int create(Place place, TarArchiveEntry entry, boolean keepKinds) throws IOException {
+    private static int create(Entry place, TarArchiveEntry entry, boolean noOverwriteDirNonDir) throws IOException {
         try {
-            return LinuxFiles.createUnder(place.folder(), place.name());
+            return LinuxFiles.createUnder(place.directoryFd(), place.name());
         } catch (LinuxException e) {
-            if (e.number() != LinuxException.EEXIST) {
+            if (e.errno() != LinuxException.EEXIST) {
                 throw e;
             }
-            makeRoom(place, entry, keepKinds);
-            return LinuxFiles.createUnder(place.folder(), place.name());
+            removeExisting(place, entry, noOverwriteDirNonDir);
+            return LinuxFiles.createUnder(place.directoryFd(), place.name());
         }
     }
 
     /** Says of all that is no file with content what there is to say. */
-    private static void own(Place place, TarArchiveEntry entry, int mode) throws IOException {
+    private static void applyMetadata(Entry place, TarArchiveEntry entry, int mode) throws IOException {
         Path path = place.path();
         LinuxFiles.setOwner(path, entry.getLongUserId(), entry.getLongGroupId());
         if (!entry.isSymbolicLink()) {
             // After the owner: a change of owner takes the set-user-id bit away. By a descriptor, as chmod follows
             // links and a container could have put one here meanwhile.
-            int fd = LinuxFiles.openUnder(place.folder(), place.name(), LinuxFiles.O_PATH | LinuxFiles.O_NOFOLLOW);
+            int fd = LinuxFiles.openUnder(place.directoryFd(), place.name(), LinuxFiles.O_PATH | LinuxFiles.O_NOFOLLOW);
             try {
                 if (!Status.of(FileStatus.of(fd)).isLink()) {
-                    Files.setAttribute(Root.path(fd), "unix:mode", mode);
+                    Files.setAttribute(ConfinedRoot.path(fd), "unix:mode", mode);
                 }
             } finally {
                 LinuxFiles.close(fd);
@@ -610,12 +622,12 @@ public final class TreeArchive {
     }
 
     /** Deletes what is at a place with all that is in it; no link is followed, also not one that just came. */
-    private static void delete(Place place) throws IOException {
-        if (LinuxFiles.deleteUnder(place.folder(), place.name())) {
+    private static void delete(Entry place) throws IOException {
+        if (LinuxFiles.deleteUnder(place.directoryFd(), place.name())) {
             return;
         }
         try (DirectoryStream<Path> folder =
-                Files.newDirectoryStream(Root.path(place.folder()).resolve("."))) {
+                Files.newDirectoryStream(ConfinedRoot.path(place.directoryFd()).resolve("."))) {
             if (!(folder instanceof SecureDirectoryStream<Path> secure)) {
                 throw new IOException(
                         "failed to delete directory: SecureDirectoryStream is not supported on this system");

@@ -14,10 +14,10 @@ public interface ContainerLog extends AutoCloseable {
      *
      * @throws EngineException when the log cannot be as its user wants it
      */
-    void begun(ContainerRecord container);
+    void containerStarted(ContainerRecord container);
 
     /** The container ended: followers have seen all there is. A log that is ended may be written again. */
-    void ended();
+    void containerStopped();
 
     /** Returns whether the log can be read. */
     boolean isReadable();

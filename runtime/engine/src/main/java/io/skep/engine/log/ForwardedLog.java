@@ -20,43 +20,52 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each run has a {@link Sender}: a virtual thread that drains a queue bounded in bytes. A slow server slows the
  * container down, unless {@code mode=non-blocking} is set. A server that is unreachable, or has accepted nothing for
- * {@link #PATIENCE_SECONDS}, never does: the queue is kept until the server is back, lines that do not fit are dropped,
- * and their number is logged. When a run ends, the remaining lines get one more attempt.
+ * {@link #STALL_TIMEOUT_SECONDS}, never does: the queue is kept until the server is back, lines that do not fit are
+ * dropped, and their number is logged. When a run ends, the remaining lines get one more attempt.
  *
  * <p>Thread-safe.
  */
 final class ForwardedLog implements ContainerLog {
     private static final Logger LOG = LoggerFactory.getLogger(ForwardedLog.class);
-    private static final long PATIENCE_SECONDS = 10;
-    private static final long PAUSE_SECONDS_MAX = 30;
+    private static final long STALL_TIMEOUT_SECONDS = 10;
+    private static final long BACKOFF_SECONDS_MAX = 30;
 
     /**
      * The server, encoding and buffering of a forwarded log.
      *
-     * @param messages creates the encoder for each run, because a container may be renamed between runs
+     * @param encoderFactory creates the encoder for each run, because a container may be renamed between runs
      * @param bufferBytes capacity of the queue
-     * @param waits whether a slow server blocks the container
+     * @param blocking whether a slow server blocks the container
      */
-    record Way(Function<ContainerRecord, LogMessages> messages, LogServer server, long bufferBytes, boolean waits) {}
+    record Destination(
+            Function<ContainerRecord, LogEncoder> encoderFactory,
+            LogServer server,
+            long bufferBytes,
+            boolean blocking) {}
 
     private final ContainerLog copy;
-    private final Way way;
+    private final Destination destination;
     private final Function<LogServer, LogConnection> connections;
     private final ExecutorService executor;
     private volatile @Nullable Sender sender;
 
     /** @param copy keeps the lines for readers */
-    ForwardedLog(ContainerLog copy, Way way, Function<LogServer, LogConnection> connections, ExecutorService executor) {
+    ForwardedLog(
+            ContainerLog copy,
+            Destination way,
+            Function<LogServer, LogConnection> connections,
+            ExecutorService executor) {
         this.copy = copy;
-        this.way = way;
+        this.destination = way;
         this.connections = connections;
         this.executor = executor;
     }
 
     @Override
-    public void begun(ContainerRecord container) {
-        Sender made = new Sender(container.getName(), way.messages().apply(container));
-        copy.begun(container);
+    public void containerStarted(ContainerRecord container) {
+        Sender made =
+                new Sender(container.getName(), destination.encoderFactory().apply(container));
+        copy.containerStarted(container);
         sender = made;
         executor.execute(made);
     }
@@ -74,13 +83,13 @@ final class ForwardedLog implements ContainerLog {
     }
 
     @Override
-    public void ended() {
+    public void containerStopped() {
         Sender current = sender;
         if (current != null) {
             current.end();
             sender = null;
         }
-        copy.ended();
+        copy.containerStopped();
     }
 
     @Override
@@ -95,14 +104,14 @@ final class ForwardedLog implements ContainerLog {
 
     @Override
     public void close() throws IOException {
-        ended();
+        containerStopped();
         copy.close();
     }
 
     /** Sends the lines of one run. */
     private final class Sender implements Runnable {
         private final String container;
-        private final LogMessages messages;
+        private final LogEncoder messages;
         private final ReentrantLock lock = new ReentrantLock();
         private final Condition changed = lock.newCondition();
         private final Deque<byte[]> queue = new ArrayDeque<>();
@@ -113,7 +122,7 @@ final class ForwardedLog implements ContainerLog {
         private boolean over;
         private long lost;
 
-        Sender(String container, LogMessages messages) {
+        Sender(String container, LogEncoder messages) {
             this.container = container;
             this.messages = messages;
         }
@@ -126,7 +135,7 @@ final class ForwardedLog implements ContainerLog {
                     if (message == null) {
                         continue;
                     }
-                    if (over || !hasRoom(message.length)) {
+                    if (over || !awaitCapacity(message.length)) {
                         lost++;
                         continue;
                     }
@@ -143,10 +152,10 @@ final class ForwardedLog implements ContainerLog {
         }
 
         /** Waits for queue capacity, in blocking mode and only while the server is healthy. */
-        private boolean hasRoom(int bytes) throws InterruptedException {
-            long left = TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-            while (!queue.isEmpty() && queuedBytes + bytes > way.bufferBytes()) {
-                if (!way.waits() || !healthy || over) {
+        private boolean awaitCapacity(int bytes) throws InterruptedException {
+            long left = TimeUnit.SECONDS.toNanos(STALL_TIMEOUT_SECONDS);
+            while (!queue.isEmpty() && queuedBytes + bytes > destination.bufferBytes()) {
+                if (!destination.blocking() || !healthy || over) {
                     return false;
                 }
                 changed.signalAll();
@@ -170,14 +179,14 @@ final class ForwardedLog implements ContainerLog {
 
         @Override
         public void run() {
-            try (LogConnection connection = connections.apply(way.server())) {
+            try (LogConnection connection = connections.apply(destination.server())) {
                 for (List<byte[]> next = take(); !next.isEmpty(); next = take()) {
                     deliver(next, connection);
                 }
             } catch (InterruptedException e) {
                 LOG.debug("log driver: engine stopped before all lines of {} were sent", container);
             }
-            tellLost();
+            logDropped();
         }
 
         /** Returns all that waits; nothing after the end. */
@@ -203,10 +212,11 @@ final class ForwardedLog implements ContainerLog {
                 try {
                     connection.send(lines);
                     sent(lines);
-                    tellLost();
+                    logDropped();
                     return;
                 } catch (IOException e) {
-                    boolean again = e instanceof LogConnection.Unreachable ? rest(pauseSeconds, e) : !refused;
+                    boolean again =
+                            e instanceof LogConnection.UnreachableException ? backOff(pauseSeconds, e) : !refused;
                     if (!again) {
                         LOG.warn(
                                 "log driver: failed to send {} lines of {}: {}",
@@ -216,8 +226,8 @@ final class ForwardedLog implements ContainerLog {
                         sent(lines);
                         return;
                     }
-                    refused = !(e instanceof LogConnection.Unreachable);
-                    pauseSeconds = Math.min(PAUSE_SECONDS_MAX, 2 * pauseSeconds);
+                    refused = !(e instanceof LogConnection.UnreachableException);
+                    pauseSeconds = Math.min(BACKOFF_SECONDS_MAX, 2 * pauseSeconds);
                 }
             }
         }
@@ -236,14 +246,14 @@ final class ForwardedLog implements ContainerLog {
         }
 
         /** Backs off from an unreachable server, at most until the container exits; false if it had already exited. */
-        private boolean rest(long seconds, IOException why) throws InterruptedException {
+        private boolean backOff(long seconds, IOException why) throws InterruptedException {
             lock.lock();
             try {
                 if (healthy) {
                     LOG.warn(
                             "log driver: server unreachable, buffering lines of {} up to {} bytes: {}",
                             container,
-                            way.bufferBytes(),
+                            destination.bufferBytes(),
                             why.getMessage());
                 }
                 healthy = false;
@@ -259,7 +269,7 @@ final class ForwardedLog implements ContainerLog {
             }
         }
 
-        private void tellLost() {
+        private void logDropped() {
             long count;
             lock.lock();
             try {

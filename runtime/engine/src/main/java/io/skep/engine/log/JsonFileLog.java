@@ -112,13 +112,13 @@ final class JsonFileLog implements ContainerLog {
             for (LogLine line : lines) {
                 if (!line.time().equals(time)) {
                     time = line.time();
-                    rest = LogEntry.rest(attributes, time);
+                    rest = JsonLogEntry.suffix(attributes, time);
                 }
                 if (sizeBytesMax > 0 && sizeBytes + entries.size() >= sizeBytesMax) {
                     append(entries);
                     rotate();
                 }
-                LogEntry.encode(line, rest, entries);
+                JsonLogEntry.encode(line, rest, entries);
             }
             append(entries);
             news.signalAll();
@@ -146,14 +146,14 @@ final class JsonFileLog implements ContainerLog {
         if (filesMax == 1) {
             Files.delete(path);
         } else {
-            Files.deleteIfExists(aside(filesMax - 1, false));
-            Files.deleteIfExists(aside(filesMax - 1, true));
+            Files.deleteIfExists(rotatedFile(filesMax - 1, false));
+            Files.deleteIfExists(rotatedFile(filesMax - 1, true));
             for (int i = filesMax - 2; i >= 1; i--) {
-                move(aside(i, false), aside(i + 1, false));
-                move(aside(i, true), aside(i + 1, true));
+                move(rotatedFile(i, false), rotatedFile(i + 1, false));
+                move(rotatedFile(i, true), rotatedFile(i + 1, true));
             }
-            if (!compress || !packed(path, aside(1, true))) {
-                move(path, aside(1, false));
+            if (!compress || !tryCompress(path, rotatedFile(1, true))) {
+                move(path, rotatedFile(1, false));
             }
         }
         generation++;
@@ -168,7 +168,7 @@ final class JsonFileLog implements ContainerLog {
     }
 
     /** Packs a file; returns false, and leaves it as it is, where there is no room for both. */
-    private static boolean packed(Path from, Path to) throws IOException {
+    private static boolean tryCompress(Path from, Path to) throws IOException {
         try (OutputStream packed = new GZIPOutputStream(Files.newOutputStream(to))) {
             Files.copy(from, packed);
         } catch (IOException e) {
@@ -179,12 +179,12 @@ final class JsonFileLog implements ContainerLog {
         return true;
     }
 
-    private Path aside(int number, boolean packed) {
+    private Path rotatedFile(int number, boolean packed) {
         return path.resolveSibling(path.getFileName() + "." + number + (packed ? ".gz" : ""));
     }
 
     @Override
-    public void ended() {
+    public void containerStopped() {
         lock.lock();
         try {
             live = false;
@@ -195,7 +195,7 @@ final class JsonFileLog implements ContainerLog {
     }
 
     @Override
-    public void begun(ContainerRecord container) {
+    public void containerStarted(ContainerRecord container) {
         Map<String, String> asked = details.apply(container);
         lock.lock();
         try {
@@ -229,7 +229,7 @@ final class JsonFileLog implements ContainerLog {
         try (Cursor cursor = options.tail() < 0 ? all() : tail(options.tail())) {
             List<LogLine> lines;
             while ((lines = cursor.next(options.follow())) != null) {
-                List<LogLine> wanted = lines.stream().filter(options::wants).toList();
+                List<LogLine> wanted = lines.stream().filter(options::matches).toList();
                 if ((!wanted.isEmpty() && !reader.lines(wanted)) || options.isPast(lines.getLast())) {
                     return;
                 }
@@ -275,14 +275,15 @@ final class JsonFileLog implements ContainerLog {
      */
     private LastLines lastLines(long wanted, long most) throws IOException {
         int number = (int) (generation - wanted);
-        if (number > 0 && Files.exists(aside(number, true))) {
+        if (number > 0 && Files.exists(rotatedFile(number, true))) {
             // What is packed can be read forwards only: once to count, once to find the place.
             long lines = skipLines(wanted, Long.MAX_VALUE).count();
             return lines <= most
                     ? new LastLines(0, lines)
                     : new LastLines(skipLines(wanted, lines - most).offsetBytes(), most);
         }
-        try (FileChannel in = FileChannel.open(number == 0 ? path : aside(number, false), StandardOpenOption.READ)) {
+        try (FileChannel in =
+                FileChannel.open(number == 0 ? path : rotatedFile(number, false), StandardOpenOption.READ)) {
             long size = in.size();
             long from = size;
             long lines = 0;
@@ -326,7 +327,7 @@ final class JsonFileLog implements ContainerLog {
     /** Returns the oldest generation that is left. Called under the lock. */
     private long oldest() {
         for (int i = filesMax - 1; i >= 1; i--) {
-            if (Files.exists(aside(i, false)) || Files.exists(aside(i, true))) {
+            if (Files.exists(rotatedFile(i, false)) || Files.exists(rotatedFile(i, true))) {
                 return generation - i;
             }
         }
@@ -339,9 +340,9 @@ final class JsonFileLog implements ContainerLog {
             return Files.newInputStream(path);
         }
         int number = (int) (generation - wanted);
-        return Files.exists(aside(number, true))
-                ? new GZIPInputStream(Files.newInputStream(aside(number, true)))
-                : Files.newInputStream(aside(number, false));
+        return Files.exists(rotatedFile(number, true))
+                ? new GZIPInputStream(Files.newInputStream(rotatedFile(number, true)))
+                : Files.newInputStream(rotatedFile(number, false));
     }
 
     /**
@@ -384,7 +385,7 @@ final class JsonFileLog implements ContainerLog {
                 byte[] bytes = buffer;
                 for (int i = begun; i < end; i++) {
                     if (bytes[i] == '\n') {
-                        LogLine line = LogEntry.decode(bytes, start, i);
+                        LogLine line = JsonLogEntry.decode(bytes, start, i);
                         if (line != null) {
                             lines.add(line);
                         }
@@ -456,7 +457,7 @@ final class JsonFileLog implements ContainerLog {
     List<Path> files() {
         List<Path> all = new ArrayList<>(List.of(path));
         for (int i = 1; i < filesMax; i++) {
-            all.addAll(Arrays.asList(aside(i, false), aside(i, true)));
+            all.addAll(Arrays.asList(rotatedFile(i, false), rotatedFile(i, true)));
         }
         return all.stream().filter(Files::exists).toList();
     }

@@ -25,7 +25,7 @@ public final class LineSplitter {
     }
 
     /** Returns the lines that these bytes complete. */
-    public List<LogLine> take(byte[] bytes, int length) {
+    public List<LogLine> split(byte[] bytes, int length) {
         Instant now = clock.instant();
         List<LogLine> lines = new ArrayList<>();
         int at = 0;

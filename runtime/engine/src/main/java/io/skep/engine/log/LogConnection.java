@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A lazily opened connection to a log server. Used by one thread, which blocks while Netty's event loop sends. */
 final class LogConnection implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** The log server is unreachable; the lines can be sent again later. */
-    static final class Unreachable extends IOException {
-        Unreachable(String text, @Nullable Throwable cause) {
+    static final class UnreachableException extends IOException {
+        UnreachableException(String text, @Nullable Throwable cause) {
             super(text, cause);
         }
     }
@@ -59,7 +59,7 @@ final class LogConnection implements AutoCloseable {
     /**
      * Sends messages and waits until the kernel has them.
      *
-     * @throws Unreachable when there is no connection and none can be made
+     * @throws UnreachableException when there is no connection and none can be made
      * @throws IOException when the server takes no messages; the next ones go over a new connection
      */
     void send(List<byte[]> messages) throws IOException, InterruptedException {
@@ -71,7 +71,7 @@ final class LogConnection implements AutoCloseable {
         }
         List<ChannelFuture> sent = new ArrayList<>(messages.size());
         for (byte[] message : messages) {
-            for (byte[] each : server instanceof LogServer.Gelf ? GelfMessages.packets(message) : List.of(message)) {
+            for (byte[] each : server instanceof LogServer.Gelf ? GelfEncoder.packets(message) : List.of(message)) {
                 sent.add(open.write(Unpooled.wrappedBuffer(each)));
             }
         }
@@ -87,8 +87,8 @@ final class LogConnection implements AutoCloseable {
     }
 
     private static void await(Future<?> future, String what) throws IOException, InterruptedException {
-        if (!future.await(PATIENCE.toMillis())) {
-            throw new IOException("failed to " + what + ": timed out after " + PATIENCE.toSeconds() + " s");
+        if (!future.await(TIMEOUT.toMillis())) {
+            throw new IOException("failed to " + what + ": timed out after " + TIMEOUT.toSeconds() + " s");
         }
         if (!future.isSuccess()) {
             throw new IOException("failed to " + what + ": " + future.cause().getMessage(), future.cause());
@@ -99,14 +99,14 @@ final class LogConnection implements AutoCloseable {
         SslContext tls = server instanceof LogServer.Tls encrypted ? tls(encrypted) : null;
         Bootstrap bootstrap = new Bootstrap()
                 .group(loops)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) PATIENCE.toMillis())
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) TIMEOUT.toMillis())
                 .handler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel made) {
                         if (tls != null && server instanceof LogServer.Tls encrypted) {
                             made.pipeline().addLast(tls.newHandler(made.alloc(), encrypted.host(), encrypted.port()));
                         }
-                        made.pipeline().addLast(new Deaf());
+                        made.pipeline().addLast(new DiscardHandler());
                     }
                 });
         SocketAddress address = switch (server) {
@@ -126,7 +126,7 @@ final class LogConnection implements AutoCloseable {
                 bootstrap.channel(EpollSocketChannel.class);
                 yield reachable(encrypted.host(), encrypted.port());
             }
-            case LogServer.Local local -> {
+            case LogServer.UnixSocket local -> {
                 if (local.datagrams()) {
                     bootstrap.channel(EpollDomainDatagramChannel.class);
                 } else {
@@ -146,7 +146,7 @@ final class LogConnection implements AutoCloseable {
             return made;
         } catch (IOException e) {
             var _ = made.close();
-            throw new Unreachable(String.valueOf(e.getMessage()), e);
+            throw new UnreachableException(String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -154,24 +154,24 @@ final class LogConnection implements AutoCloseable {
         try {
             return new InetSocketAddress(InetAddress.getByName(host), port);
         } catch (IOException e) {
-            throw new Unreachable("failed to resolve " + host + ": no such host", e);
+            throw new UnreachableException("failed to resolve " + host + ": no such host", e);
         }
     }
 
     private InetSocketAddress reachable(String host, int port) throws IOException {
         try {
-            return new InetSocketAddress(addresses.choose(host, port, PATIENCE), port);
+            return new InetSocketAddress(addresses.choose(host, port, TIMEOUT), port);
         } catch (UnknownHostException e) {
-            throw new Unreachable("failed to resolve " + host + ": no such host", e);
+            throw new UnreachableException("failed to resolve " + host + ": no such host", e);
         } catch (IOException e) {
-            throw new Unreachable("failed to connect to " + server.address() + ": " + e.getMessage(), e);
+            throw new UnreachableException("failed to connect to " + server.address() + ": " + e.getMessage(), e);
         }
     }
 
     /** Reads the certificates anew for each connection: they may have been renewed. */
     private static SslContext tls(LogServer.Tls server) throws IOException {
         SslContextBuilder builder = SslContextBuilder.forClient();
-        if (server.anybody()) {
+        if (server.skipVerify()) {
             builder.trustManager(InsecureTrustManagerFactory.INSTANCE).endpointIdentificationAlgorithm("");
         } else if (!server.ca().isEmpty()) {
             builder.trustManager(new File(server.ca()));
@@ -184,7 +184,8 @@ final class LogConnection implements AutoCloseable {
             }
             return builder.build();
         } catch (IOException | IllegalArgumentException e) {
-            throw new Unreachable("failed to load TLS certificates for " + server.address() + ": " + e.getMessage(), e);
+            throw new UnreachableException(
+                    "failed to load TLS certificates for " + server.address() + ": " + e.getMessage(), e);
         }
     }
 
@@ -197,7 +198,7 @@ final class LogConnection implements AutoCloseable {
     }
 
     /** Discards anything that the log server sends. */
-    private static final class Deaf extends ChannelInboundHandlerAdapter {
+    private static final class DiscardHandler extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             ReferenceCountUtil.release(message);

@@ -22,15 +22,15 @@ record LogDetails(String tag, Map<String, String> attributes) {
     private static final int SHORT_ID = 12;
 
     /** The tag that logs of many containers have unless their user names one. */
-    static final String USUAL_TAG = "{{.ID}}";
+    static final String DEFAULT_TAG = "{{.ID}}";
 
     /**
      * Reads what was asked for.
      *
-     * @param usualTag empty for none
+     * @param defaultTag empty for none
      * @throws EngineException INVALID when the tag or a pattern cannot be read
      */
-    static LogDetails of(ContainerRecord container, String usualTag) {
+    static LogDetails of(ContainerRecord container, String defaultTag) {
         LogConfig log = container.getHostConfig().getLogConfig();
         Config config = container.getConfig();
         Map<String, String> variables = new TreeMap<>();
@@ -44,7 +44,8 @@ record LogDetails(String tag, Map<String, String> attributes) {
         choose(log, "labels", config.getLabelsMap(), attributes);
         choose(log, "env", variables, attributes);
         String wanted = log.getConfigOrDefault("tag", "");
-        return new LogDetails(tag(wanted.isEmpty() ? usualTag : wanted, container, attributes), Map.copyOf(attributes));
+        return new LogDetails(
+                tag(wanted.isEmpty() ? defaultTag : wanted, container, attributes), Map.copyOf(attributes));
     }
 
     /** Takes over those that an option names, or whose names the pattern of another option matches. */

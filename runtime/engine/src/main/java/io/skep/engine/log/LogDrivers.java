@@ -5,7 +5,7 @@ import io.skep.common.ByteSizes;
 import io.skep.common.EngineException;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.LogConfig;
-import io.skep.linux.Machine;
+import io.skep.linux.HostMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import java.util.function.Function;
 /** Validates log driver options and opens container logs. */
 public final class LogDrivers {
     /** The one that is used when a user names none. */
-    public static final String NORMAL = "json-file";
+    public static final String DEFAULT = "json-file";
 
     /** Files that only the engine reads; what is in them is what is in json-file's. */
     private static final String LOCAL = "local";
@@ -32,7 +32,7 @@ public final class LogDrivers {
     private static final String FLUENTD = "fluentd";
 
     /** All that there are, on whichever machine. */
-    public static final List<String> ALL = List.of(FLUENTD, GELF, JOURNALD, NORMAL, LOCAL, "none", SYSLOG);
+    public static final List<String> ALL = List.of(FLUENTD, GELF, JOURNALD, DEFAULT, LOCAL, "none", SYSLOG);
 
     /** Where the journal of a machine takes entries. */
     public static final Path JOURNAL = Path.of("/run/systemd/journal/socket");
@@ -123,7 +123,7 @@ public final class LogDrivers {
     /** Refuses a kind of log or an option that is not known. */
     public static void checkOptions(LogConfig config) {
         switch (config.getType()) {
-            case NORMAL -> {
+            case DEFAULT -> {
                 check(config, List.of(FILE_OPTIONS, DETAIL_OPTIONS));
                 checkFiles(config, "");
             }
@@ -133,22 +133,22 @@ public final class LogDrivers {
             }
             case SYSLOG -> {
                 check(config, List.of(SYSLOG_OPTIONS, DETAIL_OPTIONS));
-                SyslogMessages.form(config.getConfigOrDefault("syslog-format", ""));
-                SyslogMessages.facility(config.getConfigOrDefault("syslog-facility", ""));
+                SyslogEncoder.parseFormat(config.getConfigOrDefault("syslog-format", ""));
+                SyslogEncoder.facility(config.getConfigOrDefault("syslog-facility", ""));
                 var _ = LogServer.ofSyslog(config);
             }
             case JOURNALD -> check(config, List.of(DETAIL_OPTIONS));
             case GELF -> {
                 check(config, List.of(GELF_OPTIONS, DETAIL_OPTIONS));
-                var _ = GelfMessages.packing(config);
-                var _ = GelfMessages.level(config);
+                var _ = GelfEncoder.compressionType(config);
+                var _ = GelfEncoder.level(config);
                 var _ = LogServer.ofGelf(config);
             }
             case FLUENTD -> {
                 check(config, List.of(FLUENTD_OPTIONS, DETAIL_OPTIONS));
-                var _ = FluentdMessages.isPrecise(config);
+                var _ = FluentdEncoder.isPrecise(config);
                 var _ = LogServer.ofFluentd(config);
-                if (LogMessages.truth(config, FLUENTD_ACKNOWLEDGED)) {
+                if (LogEncoder.booleanOption(config, FLUENTD_ACKNOWLEDGED)) {
                     throw EngineException.invalid(
                             FLUENTD_ACKNOWLEDGED + " is not supported: this engine does not wait for acknowledgements");
                 }
@@ -199,48 +199,48 @@ public final class LogDrivers {
             case SYSLOG ->
                 forwarded(
                         container,
-                        new ForwardedLog.Way(
+                        new ForwardedLog.Destination(
                                 each -> syslog(each, config),
                                 LogServer.ofSyslog(config),
                                 bufferBytes(config),
-                                waits(config)));
+                                isBlocking(config)));
             case JOURNALD ->
                 forwarded(
                         container,
-                        new ForwardedLog.Way(
-                                each -> new JournalMessages(each, LogDetails.of(each, LogDetails.USUAL_TAG)),
-                                new LogServer.Local(journal, true),
+                        new ForwardedLog.Destination(
+                                each -> new JournaldEncoder(each, LogDetails.of(each, LogDetails.DEFAULT_TAG)),
+                                new LogServer.UnixSocket(journal, true),
                                 bufferBytes(config),
-                                waits(config)));
+                                isBlocking(config)));
             case GELF -> {
                 LogServer server = LogServer.ofGelf(config);
                 yield forwarded(
                         container,
-                        new ForwardedLog.Way(
-                                each -> new GelfMessages(
+                        new ForwardedLog.Destination(
+                                each -> new GelfEncoder(
                                         each,
-                                        LogDetails.of(each, LogDetails.USUAL_TAG),
-                                        Machine.hostname(),
+                                        LogDetails.of(each, LogDetails.DEFAULT_TAG),
+                                        HostMachine.hostname(),
                                         !(server instanceof LogServer.Gelf)),
                                 server,
                                 bufferBytes(config),
-                                waits(config)));
+                                isBlocking(config)));
             }
             case FLUENTD ->
                 forwarded(
                         container,
-                        new ForwardedLog.Way(
-                                each -> new FluentdMessages(each, LogDetails.of(each, LogDetails.USUAL_TAG)),
+                        new ForwardedLog.Destination(
+                                each -> new FluentdEncoder(each, LogDetails.of(each, LogDetails.DEFAULT_TAG)),
                                 LogServer.ofFluentd(config),
                                 bufferBytes(config),
-                                waits(config)));
+                                isBlocking(config)));
             default -> files(config, "", file(container), LogDrivers::attributes);
         };
     }
 
-    private ContainerLog forwarded(ContainerRecord container, ForwardedLog.Way way) throws IOException {
+    private ContainerLog forwarded(ContainerRecord container, ForwardedLog.Destination destination) throws IOException {
         // What cannot be read of the options is said when the container is made, not when it is started.
-        var _ = way.messages().apply(container);
+        var _ = destination.encoderFactory().apply(container);
         LogConfig config = container.getHostConfig().getLogConfig();
         ContainerLog copy = config.getConfigOrDefault(CACHE + "disabled", "").equals("true")
                 ? new NoLog()
@@ -249,16 +249,16 @@ public final class LogDrivers {
                         CACHE,
                         folders.apply(container.getId()).resolve("container-cached.log"),
                         each -> Map.of());
-        return new ForwardedLog(copy, way, server -> new LogConnection(server, loops), executor);
+        return new ForwardedLog(copy, destination, server -> new LogConnection(server, loops), executor);
     }
 
-    private static LogMessages syslog(ContainerRecord container, LogConfig config) {
-        return new SyslogMessages(
-                SyslogMessages.form(config.getConfigOrDefault("syslog-format", "")),
-                SyslogMessages.facility(config.getConfigOrDefault("syslog-facility", "")),
+    private static LogEncoder syslog(ContainerRecord container, LogConfig config) {
+        return new SyslogEncoder(
+                SyslogEncoder.parseFormat(config.getConfigOrDefault("syslog-format", "")),
+                SyslogEncoder.facility(config.getConfigOrDefault("syslog-facility", "")),
                 config.getConfigOrDefault("syslog-address", "").startsWith("tcp+tls:"),
-                LogDetails.of(container, LogDetails.USUAL_TAG).tag(),
-                Machine.hostname(),
+                LogDetails.of(container, LogDetails.DEFAULT_TAG).tag(),
+                HostMachine.hostname(),
                 ZoneId.systemDefault());
     }
 
@@ -289,7 +289,7 @@ public final class LogDrivers {
         return folders.apply(container.getId()).resolve(container.getId() + "-json.log");
     }
 
-    private static boolean waits(LogConfig config) {
+    private static boolean isBlocking(LogConfig config) {
         return !config.getConfigOrDefault("mode", "").equals(NON_BLOCKING);
     }
 
@@ -299,12 +299,12 @@ public final class LogDrivers {
     }
 
     /** Returns an option of the files of a driver, or what stands for it. */
-    private static String option(LogConfig config, String prefix, String name, String normal) {
+    private static String option(LogConfig config, String prefix, String name, String defaultValue) {
         return config.getConfigOrDefault(
                 prefix + name,
                 config.getType().equals(LOCAL) || prefix.equals(CACHE)
-                        ? LOCAL_DEFAULTS.getOrDefault(name, normal)
-                        : normal);
+                        ? LOCAL_DEFAULTS.getOrDefault(name, defaultValue)
+                        : defaultValue);
     }
 
     private static int files(LogConfig config, String prefix) {

@@ -20,7 +20,7 @@ public record LogOptions(
         @Nullable Instant since,
         @Nullable Instant until) {
 
-    boolean wants(LogLine line) {
+    boolean matches(LogLine line) {
         return (line.stream() == OutputStreamKind.STDOUT ? stdout : stderr)
                 && (since == null || !line.time().isBefore(since))
                 && !isPast(line);

@@ -37,13 +37,13 @@ sealed interface LogServer {
      * @param ca path of the trusted certificates, or empty for the host's CA store
      * @param certificate path of the client certificate, or empty
      * @param key path of the client key, or empty
-     * @param anybody whether verification of the server certificate is skipped
+     * @param skipVerify whether verification of the server certificate is skipped
      */
-    record Tls(String host, int port, String ca, String certificate, String key, boolean anybody)
+    record Tls(String host, int port, String ca, String certificate, String key, boolean skipVerify)
             implements LogServer {}
 
     /** A unix socket. */
-    record Local(Path socket, boolean datagrams) implements LogServer {}
+    record UnixSocket(Path socket, boolean datagrams) implements LogServer {}
 
     /** Returns the address as users write it. */
     default String address() {
@@ -52,7 +52,7 @@ sealed interface LogServer {
             case Gelf gelf -> "udp://" + gelf.host() + ":" + gelf.port();
             case Tcp tcp -> "tcp://" + tcp.host() + ":" + tcp.port();
             case Tls tls -> "tcp+tls://" + tls.host() + ":" + tls.port();
-            case Local local -> (local.datagrams() ? "unixgram://" : "unix://") + local.socket();
+            case UnixSocket local -> (local.datagrams() ? "unixgram://" : "unix://") + local.socket();
         };
     }
 
@@ -64,7 +64,7 @@ sealed interface LogServer {
     static LogServer ofSyslog(LogConfig config) {
         String address = config.getConfigOrDefault("syslog-address", "");
         if (address.isEmpty()) {
-            return new Local(
+            return new UnixSocket(
                     LOCAL_SOCKETS.stream().filter(Files::exists).findFirst().orElse(LOCAL_SOCKETS.getFirst()), true);
         }
         int end = address.indexOf("://");
@@ -83,8 +83,8 @@ sealed interface LogServer {
                         config.getConfigOrDefault(CERTIFICATE, ""),
                         config.getConfigOrDefault(KEY, ""),
                         config.containsConfig(SKIP_VERIFY));
-            case "unix" -> new Local(Path.of(where), false);
-            case "unixgram" -> new Local(Path.of(where), true);
+            case "unix" -> new UnixSocket(Path.of(where), false);
+            case "unixgram" -> new UnixSocket(Path.of(where), true);
             default -> throw malformed(address);
         };
     }
@@ -116,7 +116,7 @@ sealed interface LogServer {
     static LogServer ofFluentd(LogConfig config) {
         String address = config.getConfigOrDefault("fluentd-address", "");
         if (address.startsWith("unix:///")) {
-            return new Local(Path.of(address.substring(7)), false);
+            return new UnixSocket(Path.of(address.substring(7)), false);
         }
         String where = address.replaceFirst("^(tcp|tls)://", "");
         int port = port(where, FLUENTD_PORT);
@@ -176,7 +176,7 @@ sealed interface LogServer {
                         throw EngineException.invalid("invalid syslog-tls log option: cannot read " + path);
                     }
                 });
-            case Local local -> {
+            case UnixSocket local -> {
                 if (!Files.exists(local.socket())) {
                     throw EngineException.invalid("Unix syslog delivery error: " + local.socket()
                             + " not found; set the log option syslog-address to a running server");

@@ -6,7 +6,7 @@ import java.util.List;
 /** The {@code none} log driver, which discards all output. */
 public final class NoLog implements ContainerLog {
     @Override
-    public void begun(ContainerRecord container) {
+    public void containerStarted(ContainerRecord container) {
         // Nobody follows.
     }
 
@@ -16,7 +16,7 @@ public final class NoLog implements ContainerLog {
     }
 
     @Override
-    public void ended() {
+    public void containerStopped() {
         // Nobody follows.
     }
 

@@ -42,19 +42,19 @@ public final class SyslogForwarder implements AutoCloseable {
      */
     public SyslogForwarder(String address, String hostname, String program) {
         LogServer server = server(address);
-        SyslogMessages messages = new SyslogMessages(
-                SyslogMessages.Form.RFC5424_MICROS,
-                SyslogMessages.facility(FACILITY),
+        SyslogEncoder messages = new SyslogEncoder(
+                SyslogEncoder.Format.RFC5424_MICROS,
+                SyslogEncoder.facility(FACILITY),
                 server instanceof LogServer.Tls,
                 program,
                 hostname,
                 ZoneId.systemDefault());
         log = new ForwardedLog(
                 new NoLog(),
-                new ForwardedLog.Way(_ -> messages, server, BUFFER_BYTES, false),
+                new ForwardedLog.Destination(_ -> messages, server, BUFFER_BYTES, false),
                 each -> new LogConnection(each, loops),
                 executor);
-        log.begun(ContainerRecord.newBuilder().setName(program).build());
+        log.containerStarted(ContainerRecord.newBuilder().setName(program).build());
     }
 
     /**
@@ -62,7 +62,7 @@ public final class SyslogForwarder implements AutoCloseable {
      *
      * @throws IllegalArgumentException when it has none
      */
-    public static String checked(String address) {
+    public static String validateAddress(String address) {
         try {
             var _ = server(address);
             return address;

@@ -77,17 +77,17 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
     /**
      * Returns the profile of a container, or the empty text where there is no AppArmor.
      *
-     * @param asked name of one, or empty
+     * @param requested name of one, or empty
      */
-    public String profile(String asked, boolean privileged) {
+    public String profile(String requested, boolean privileged) {
         if (!isUsable()) {
-            if (asked.isEmpty() || asked.equals(SecurityOptions.UNCONFINED)) {
+            if (requested.isEmpty() || requested.equals(SecurityOptions.UNCONFINED)) {
                 return "";
             }
             throw EngineException.invalid(
-                    "cannot use AppArmor profile \"" + asked + "\": AppArmor is not enabled on this host");
+                    "cannot use AppArmor profile \"" + requested + "\": AppArmor is not enabled on this host");
         }
-        return !asked.isEmpty() ? asked : privileged ? SecurityOptions.UNCONFINED : DEFAULT;
+        return !requested.isEmpty() ? requested : privileged ? SecurityOptions.UNCONFINED : DEFAULT;
     }
 
     /**

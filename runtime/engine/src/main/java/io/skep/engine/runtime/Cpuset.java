@@ -20,9 +20,9 @@ public final class Cpuset {
     private Cpuset() {}
 
     /** Refuses processors and memory nodes that this machine has not. */
-    static void check(Resources asked) {
-        check("cpuset cpus", "CPUs", asked.getCpusetCpus(), there("cpuset.cpus"));
-        check("cpuset mems", "memory nodes", asked.getCpusetMems(), there("cpuset.mems"));
+    static void check(Resources requested) {
+        check("cpuset cpus", "CPUs", requested.getCpusetCpus(), available("cpuset.cpus"));
+        check("cpuset mems", "memory nodes", requested.getCpusetMems(), available("cpuset.mems"));
     }
 
     /**
@@ -30,23 +30,23 @@ public final class Cpuset {
      *
      * @param there what there is, or empty when that is not known
      */
-    public static void check(String what, String members, String asked, String there) {
-        if (asked.isEmpty()) {
+    public static void check(String what, String members, String requested, String there) {
+        if (requested.isEmpty()) {
             return;
         }
-        BitSet missing = parse(what, asked);
+        BitSet missing = parse(what, requested);
         if (there.isEmpty()) {
             return;
         }
         missing.andNot(parse(what, there));
         if (!missing.isEmpty()) {
             throw EngineException.invalid(
-                    "Requested " + members + " are not available - requested " + asked + ", available: " + there);
+                    "Requested " + members + " are not available - requested " + requested + ", available: " + there);
         }
     }
 
     /** Returns what the control groups of this machine have, be they of version 2 or 1. */
-    private static String there(String file) {
+    private static String available(String file) {
         for (String path : List.of("/sys/fs/cgroup/" + file + ".effective", "/sys/fs/cgroup/cpuset/" + file)) {
             try {
                 return Files.readString(Path.of(path)).strip();

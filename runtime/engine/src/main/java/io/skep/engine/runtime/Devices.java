@@ -61,7 +61,7 @@ public final class Devices {
         List<Device> all = new ArrayList<>();
         if (host.getPrivileged()) {
             try {
-                gather(FOLDER, FOLDER.toString(), "rwm", all);
+                collect(FOLDER, FOLDER.toString(), "rwm", all);
             } catch (IOException e) {
                 throw EngineException.internal("failed to list host devices: " + e.getMessage(), e);
             }
@@ -74,7 +74,7 @@ public final class Devices {
                 Path path = Path.of(mapping.getPathOnHost()).toRealPath();
                 int before = all.size();
                 if (Files.isDirectory(path)) {
-                    gather(path, target, access, all);
+                    collect(path, target, access, all);
                 } else {
                     add(path, target, access, all);
                 }
@@ -90,7 +90,7 @@ public final class Devices {
         return all;
     }
 
-    private static void gather(Path folder, String target, String access, List<Device> all) throws IOException {
+    private static void collect(Path folder, String target, String access, List<Device> all) throws IOException {
         try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
             for (Path path : each) {
                 String name = path.getFileName().toString();
@@ -98,7 +98,7 @@ public final class Devices {
                     continue;
                 }
                 if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
-                    gather(path, target + "/" + name, access, all);
+                    collect(path, target + "/" + name, access, all);
                 } else {
                     add(path, target + "/" + name, access, all);
                 }

@@ -5,8 +5,8 @@ import com.google.protobuf.ByteString;
 import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;
 import io.skep.common.Capabilities;
-import io.skep.common.Environment;
-import io.skep.common.Mounted;
+import io.skep.common.EnvironmentVariables;
+import io.skep.common.OciMount;
 import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.HostConfig;
@@ -94,11 +94,11 @@ public final class OciSpecification {
      * @param unifiedCgroups whether the host uses cgroup v2 only
      * @param mounts mounts in addition to the defaults, in order
      * @param capabilities bit set of the capabilities that the engine can grant
-     * @param joined paths of other containers' namespaces to join, by type
+     * @param joinedNamespaces paths of other containers' namespaces to join, by type
      * @param devices devices in addition to the defaults
      * @param init path of the init binary, or empty to run the container's command as pid 1
      */
-    public record Surroundings(
+    public record RuntimeEnvironment(
             String id,
             long uid,
             long gid,
@@ -106,13 +106,13 @@ public final class OciSpecification {
             String networkNamespace,
             String cgroupPath,
             boolean unifiedCgroups,
-            List<Mounted> mounts,
+            List<OciMount> mounts,
             long capabilities,
-            Map<String, String> joined,
+            Map<String, String> joinedNamespaces,
             List<Device> devices,
             String init) {
-        public Surroundings {
-            joined = Map.copyOf(joined);
+        public RuntimeEnvironment {
+            joinedNamespaces = Map.copyOf(joinedNamespaces);
             devices = List.copyOf(devices);
             groups = List.copyOf(groups);
             mounts = List.copyOf(mounts);
@@ -120,21 +120,23 @@ public final class OciSpecification {
     }
 
     /** Returns the whole specification, as containerd wants it. */
-    public static Any of(Config config, HostConfig host, Surroundings around) {
+    public static Any of(Config config, HostConfig host, RuntimeEnvironment runtimeEnvironment) {
         Map<String, Object> root = new LinkedHashMap<>();
         root.put("path", "rootfs");
         root.put("readonly", host.getReadonlyRootfs());
 
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("ociVersion", "1.0.2");
-        all.put("process", process(config, host, around, around.init()));
+        all.put("process", process(config, host, runtimeEnvironment, runtimeEnvironment.init()));
         all.put("root", root);
         if (!host.getUtsMode().equals("host")) {
-            all.put("hostname", config.getHostname().isEmpty() ? shortId(around.id()) : config.getHostname());
+            all.put(
+                    "hostname",
+                    config.getHostname().isEmpty() ? shortId(runtimeEnvironment.id()) : config.getHostname());
         }
-        all.put("mounts", mounts(host, around));
+        all.put("mounts", mounts(host, runtimeEnvironment));
         all.put("annotations", host.getAnnotationsMap());
-        all.put("linux", linux(config, host, around));
+        all.put("linux", linux(config, host, runtimeEnvironment));
         return any(SPECIFICATION_TYPE, all);
     }
 
@@ -144,16 +146,18 @@ public final class OciSpecification {
     }
 
     /** Returns one more process for a running container. */
-    public static Any process(Config config, HostConfig host, Surroundings around, boolean privileged) {
-        HostConfig asked = privileged ? host.toBuilder().setPrivileged(true).build() : host;
-        return any(PROCESS_TYPE, process(config, asked, around, ""));
+    public static Any process(
+            Config config, HostConfig host, RuntimeEnvironment runtimeEnvironment, boolean privileged) {
+        HostConfig requested = privileged ? host.toBuilder().setPrivileged(true).build() : host;
+        return any(PROCESS_TYPE, process(config, requested, runtimeEnvironment, ""));
     }
 
     private static String shortId(String id) {
         return id.substring(0, Math.min(12, id.length()));
     }
 
-    private static Map<String, Object> process(Config config, HostConfig host, Surroundings around, String init) {
+    private static Map<String, Object> process(
+            Config config, HostConfig host, RuntimeEnvironment runtimeEnvironment, String init) {
         List<String> args = new ArrayList<>();
         if (!init.isEmpty()) {
             args.addAll(List.of(INIT_PATH, "--"));
@@ -163,17 +167,18 @@ public final class OciSpecification {
 
         List<String> environment = new ArrayList<>(List.of(
                 DEFAULT_PATH,
-                "HOSTNAME=" + (config.getHostname().isEmpty() ? shortId(around.id()) : config.getHostname())));
+                "HOSTNAME="
+                        + (config.getHostname().isEmpty() ? shortId(runtimeEnvironment.id()) : config.getHostname())));
         if (config.getTty()) {
             environment.add("TERM=xterm");
         }
 
         Map<String, Object> user = new LinkedHashMap<>();
-        user.put("uid", around.uid());
-        user.put("gid", around.gid());
-        user.put("additionalGids", around.groups());
+        user.put("uid", runtimeEnvironment.uid());
+        user.put("gid", runtimeEnvironment.gid());
+        user.put("additionalGids", runtimeEnvironment.groups());
 
-        Collection<String> granted = capabilities(host, around.capabilities());
+        Collection<String> granted = capabilities(host, runtimeEnvironment.capabilities());
         Map<String, Object> capabilities = new LinkedHashMap<>();
         capabilities.put("bounding", granted);
         // For a user other than root, execve keeps only the file's capabilities; with no_new_privs, only those of them
@@ -185,7 +190,7 @@ public final class OciSpecification {
         process.put("terminal", config.getTty());
         process.put("user", user);
         process.put("args", args);
-        process.put("env", Environment.changed(environment, config.getEnvList()));
+        process.put("env", EnvironmentVariables.merge(environment, config.getEnvList()));
         process.put("cwd", config.getWorkingDir().isEmpty() ? "/" : config.getWorkingDir());
         process.put("capabilities", capabilities);
         SecurityOptions security = SecurityOptions.of(host);
@@ -197,12 +202,12 @@ public final class OciSpecification {
             size.put("width", host.getConsoleSize(1));
             process.put("consoleSize", size);
         }
-        process.put("rlimits", limitsOfProcess(host.getResources().getUlimitsList()));
+        process.put("rlimits", rlimits(host.getResources().getUlimitsList()));
         process.put("oomScoreAdj", host.getOomScoreAdj());
         return process;
     }
 
-    private static List<Map<String, Object>> limitsOfProcess(List<Ulimit> limits) {
+    private static List<Map<String, Object>> rlimits(List<Ulimit> limits) {
         List<Map<String, Object>> all = new ArrayList<>();
         for (Ulimit limit : limits) {
             Map<String, Object> one = new LinkedHashMap<>();
@@ -246,37 +251,37 @@ public final class OciSpecification {
         return granted;
     }
 
-    private static List<Map<String, Object>> mounts(HostConfig host, Surroundings around) {
-        List<Mounted> all = new ArrayList<>();
+    private static List<Map<String, Object>> mounts(HostConfig host, RuntimeEnvironment runtimeEnvironment) {
+        List<OciMount> all = new ArrayList<>();
         String writable = host.getPrivileged() ? "rw" : "ro";
-        all.add(new Mounted("/proc", "proc", "proc", List.of("nosuid", "noexec", "nodev")));
-        all.add(new Mounted("/dev", "tmpfs", "tmpfs", List.of("nosuid", "strictatime", "mode=755", "size=65536k")));
-        all.add(new Mounted(
+        all.add(new OciMount("/proc", "proc", "proc", List.of("nosuid", "noexec", "nodev")));
+        all.add(new OciMount("/dev", "tmpfs", "tmpfs", List.of("nosuid", "strictatime", "mode=755", "size=65536k")));
+        all.add(new OciMount(
                 "/dev/pts",
                 "devpts",
                 "devpts",
                 List.of("nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5")));
-        all.add(new Mounted("/sys", "sysfs", "sysfs", List.of("nosuid", "noexec", "nodev", writable)));
-        all.add(new Mounted("/sys/fs/cgroup", "cgroup", "cgroup", List.of(writable, "nosuid", "noexec", "nodev")));
-        all.add(new Mounted("/dev/mqueue", "mqueue", "mqueue", List.of("nosuid", "noexec", "nodev")));
+        all.add(new OciMount("/sys", "sysfs", "sysfs", List.of("nosuid", "noexec", "nodev", writable)));
+        all.add(new OciMount("/sys/fs/cgroup", "cgroup", "cgroup", List.of(writable, "nosuid", "noexec", "nodev")));
+        all.add(new OciMount("/dev/mqueue", "mqueue", "mqueue", List.of("nosuid", "noexec", "nodev")));
         if (host.getIpcMode().equals("host")) {
-            all.add(new Mounted("/dev/shm", "bind", "/dev/shm", List.of("rbind", "nosuid", "noexec", "nodev")));
+            all.add(new OciMount("/dev/shm", "bind", "/dev/shm", List.of("rbind", "nosuid", "noexec", "nodev")));
         }
         long shmBytes = host.getShmSize() > 0 ? host.getShmSize() : SHM_BYTES_DEFAULT;
         if (SHM_MODES.contains(host.getIpcMode())) {
-            all.add(new Mounted(
+            all.add(new OciMount(
                     "/dev/shm", "tmpfs", "shm", List.of("nosuid", "noexec", "nodev", "mode=1777", "size=" + shmBytes)));
         }
-        if (!around.init().isEmpty()) {
-            all.add(new Mounted(INIT_PATH, "bind", around.init(), List.of("bind", "ro")));
+        if (!runtimeEnvironment.init().isEmpty()) {
+            all.add(new OciMount(INIT_PATH, "bind", runtimeEnvironment.init(), List.of("bind", "ro")));
         }
         // What a user mounts takes the place of a default.
-        for (Mounted mounted : around.mounts()) {
+        for (OciMount mounted : runtimeEnvironment.mounts()) {
             all.removeIf(each -> each.destination().equals(mounted.destination()));
             all.add(mounted);
         }
         List<Map<String, Object>> list = new ArrayList<>();
-        for (Mounted mounted : all) {
+        for (OciMount mounted : all) {
             Map<String, Object> one = new LinkedHashMap<>();
             one.put("destination", mounted.destination());
             one.put("type", mounted.type());
@@ -287,24 +292,26 @@ public final class OciSpecification {
         return list;
     }
 
-    private static Map<String, Object> linux(Config config, HostConfig host, Surroundings around) {
+    private static Map<String, Object> linux(Config config, HostConfig host, RuntimeEnvironment runtimeEnvironment) {
         List<Map<String, Object>> namespaces = new ArrayList<>();
         namespaces.add(namespace("mount", ""));
         if (!host.getNetworkMode().equals("host")) {
-            namespaces.add(namespace("network", around.networkNamespace()));
+            namespaces.add(namespace("network", runtimeEnvironment.networkNamespace()));
         }
         if (!host.getUtsMode().equals("host")) {
             namespaces.add(namespace("uts", ""));
         }
         if (!host.getPidMode().equals("host")) {
-            namespaces.add(namespace("pid", around.joined().getOrDefault("pid", "")));
+            namespaces.add(
+                    namespace("pid", runtimeEnvironment.joinedNamespaces().getOrDefault("pid", "")));
         }
         if (!host.getIpcMode().equals("host")) {
-            namespaces.add(namespace("ipc", around.joined().getOrDefault("ipc", "")));
+            namespaces.add(
+                    namespace("ipc", runtimeEnvironment.joinedNamespaces().getOrDefault("ipc", "")));
         }
         // Also where everything is allowed: whoever manages control groups in there must not find those of the host.
         boolean ownCgroups = host.getCgroupnsMode().isEmpty()
-                ? around.unifiedCgroups()
+                ? runtimeEnvironment.unifiedCgroups()
                 : host.getCgroupnsMode().equals("private");
         if (ownCgroups) {
             namespaces.add(namespace("cgroup", ""));
@@ -312,31 +319,34 @@ public final class OciSpecification {
 
         Map<String, Object> linux = new LinkedHashMap<>();
         linux.put("namespaces", namespaces);
-        linux.put("cgroupsPath", around.cgroupPath());
-        putText(linux, "rootfsPropagation", propagation(around.mounts()));
-        linux.put("sysctl", kernelSettings(config, host));
-        linux.put("resources", limits(host.getResources(), around, host.getPrivileged()));
-        linux.put("devices", nodes(around.devices()));
+        linux.put("cgroupsPath", runtimeEnvironment.cgroupPath());
+        putText(linux, "rootfsPropagation", propagation(runtimeEnvironment.mounts()));
+        linux.put("sysctl", sysctls(config, host));
+        linux.put("resources", limits(host.getResources(), runtimeEnvironment, host.getPrivileged()));
+        linux.put("devices", nodes(runtimeEnvironment.devices()));
         SecurityOptions security = SecurityOptions.of(host);
         boolean unconfined = security.seccomp().equals(SecurityOptions.UNCONFINED)
                 || (security.seccomp().isEmpty() && host.getPrivileged());
         if (!unconfined) {
             Seccomp seccomp = new Seccomp(System.getProperty("os.arch"));
-            Collection<String> granted = capabilities(host, around.capabilities());
+            Collection<String> granted = capabilities(host, runtimeEnvironment.capabilities());
             linux.put(
                     "seccomp",
-                    security.seccomp().isEmpty() ? seccomp.normal(granted) : seccomp.of(security.seccomp(), granted));
+                    security.seccomp().isEmpty()
+                            ? seccomp.defaultProfile(granted)
+                            : seccomp.customProfile(security.seccomp(), granted));
         }
-        HostConfig complete = withPaths(host);
+        HostConfig complete = withDefaultPaths(host);
         linux.put("maskedPaths", complete.getMaskedPaths().getValuesList());
         linux.put("readonlyPaths", complete.getReadonlyPaths().getValuesList());
         return linux;
     }
 
     /** Without capabilities, too, a process may serve any port of a network of its own, and ping from there. */
-    private static Map<String, String> kernelSettings(Config config, HostConfig host) {
+    private static Map<String, String> sysctls(Config config, HostConfig host) {
         Map<String, String> settings = new LinkedHashMap<>();
-        if (!host.getNetworkMode().equals("host") && !host.getNetworkMode().startsWith(HostConfigRules.JOINED)) {
+        if (!host.getNetworkMode().equals("host")
+                && !host.getNetworkMode().startsWith(HostConfigValidator.CONTAINER_MODE_PREFIX)) {
             settings.put("net.ipv4.ip_unprivileged_port_start", "0");
             settings.put("net.ipv4.ping_group_range", "0 2147483647");
         }
@@ -348,9 +358,9 @@ public final class OciSpecification {
     }
 
     /** What a container sees of later mounts of the host, and the host of the container's, goes through its root. */
-    private static String propagation(List<Mounted> mounts) {
+    private static String propagation(List<OciMount> mounts) {
         String found = "";
-        for (Mounted mounted : mounts) {
+        for (OciMount mounted : mounts) {
             if (mounted.options().contains("shared") || mounted.options().contains("rshared")) {
                 return "shared";
             }
@@ -362,7 +372,7 @@ public final class OciSpecification {
     }
 
     /** Fills in which parts of /proc and /sys are hidden or cannot be written, where the user does not say it. */
-    public static HostConfig withPaths(HostConfig host) {
+    public static HostConfig withDefaultPaths(HostConfig host) {
         if (host.getPrivileged()) {
             return host;
         }
@@ -386,14 +396,15 @@ public final class OciSpecification {
         return namespace;
     }
 
-    private static Map<String, Object> limits(Resources asked, Surroundings around, boolean privileged) {
-        Map<String, Object> limits = limits(asked, around.unifiedCgroups());
+    private static Map<String, Object> limits(
+            Resources requested, RuntimeEnvironment runtimeEnvironment, boolean privileged) {
+        Map<String, Object> limits = limits(requested, runtimeEnvironment.unifiedCgroups());
         List<Map<String, Object>> devices = new ArrayList<>(devices(privileged));
         if (!privileged) {
-            for (Device each : around.devices()) {
+            for (Device each : runtimeEnvironment.devices()) {
                 devices.add(device(true, each.block() ? "b" : "c", each.major(), each.minor(), each.access()));
             }
-            for (String text : asked.getDeviceCgroupRulesList()) {
+            for (String text : requested.getDeviceCgroupRulesList()) {
                 Devices.Rule rule = Devices.Rule.of(text);
                 devices.add(device(true, rule.type(), rule.major(), rule.minor(), rule.access()));
             }
@@ -402,57 +413,57 @@ public final class OciSpecification {
         return limits;
     }
 
-    private static Map<String, Object> limits(Resources asked, boolean unifiedCgroups) {
+    private static Map<String, Object> limits(Resources requested, boolean unifiedCgroups) {
         Map<String, Object> memory = new LinkedHashMap<>();
-        putPositive(memory, "limit", asked.getMemory());
-        putPositive(memory, "reservation", asked.getMemoryReservation());
-        if (asked.getMemorySwap() != 0) {
-            memory.put("swap", asked.getMemorySwap());
-        } else if (asked.getMemory() > 0) {
-            memory.put("swap", 2 * asked.getMemory());
+        putPositive(memory, "limit", requested.getMemory());
+        putPositive(memory, "reservation", requested.getMemoryReservation());
+        if (requested.getMemorySwap() != 0) {
+            memory.put("swap", requested.getMemorySwap());
+        } else if (requested.getMemory() > 0) {
+            memory.put("swap", 2 * requested.getMemory());
         }
-        if (asked.hasMemorySwappiness() && asked.getMemorySwappiness() >= 0 && !unifiedCgroups) {
-            memory.put("swappiness", asked.getMemorySwappiness());
+        if (requested.hasMemorySwappiness() && requested.getMemorySwappiness() >= 0 && !unifiedCgroups) {
+            memory.put("swappiness", requested.getMemorySwappiness());
         }
-        putPositive(memory, "kernelTCP", asked.getKernelMemoryTcp());
-        if (asked.getOomKillDisable() && !unifiedCgroups) {
+        putPositive(memory, "kernelTCP", requested.getKernelMemoryTcp());
+        if (requested.getOomKillDisable() && !unifiedCgroups) {
             memory.put("disableOOMKiller", true);
         }
 
         Map<String, Object> cpu = new LinkedHashMap<>();
-        putPositive(cpu, "shares", asked.getCpuShares());
-        if (asked.getNanoCpus() > 0) {
+        putPositive(cpu, "shares", requested.getCpuShares());
+        if (requested.getNanoCpus() > 0) {
             cpu.put("period", 100_000L);
-            cpu.put("quota", asked.getNanoCpus() / 10_000);
+            cpu.put("quota", requested.getNanoCpus() / 10_000);
         } else {
-            putPositive(cpu, "period", asked.getCpuPeriod());
-            if (asked.getCpuQuota() != 0) {
+            putPositive(cpu, "period", requested.getCpuPeriod());
+            if (requested.getCpuQuota() != 0) {
                 // Any negative number takes the limit away.
-                cpu.put("quota", Math.max(-1, asked.getCpuQuota()));
+                cpu.put("quota", Math.max(-1, requested.getCpuQuota()));
             }
         }
-        putPositive(cpu, "realtimePeriod", asked.getCpuRealtimePeriod());
-        putPositive(cpu, "realtimeRuntime", asked.getCpuRealtimeRuntime());
-        putText(cpu, "cpus", asked.getCpusetCpus());
-        putText(cpu, "mems", asked.getCpusetMems());
+        putPositive(cpu, "realtimePeriod", requested.getCpuRealtimePeriod());
+        putPositive(cpu, "realtimeRuntime", requested.getCpuRealtimeRuntime());
+        putText(cpu, "cpus", requested.getCpusetCpus());
+        putText(cpu, "mems", requested.getCpusetMems());
 
         Map<String, Object> limits = new LinkedHashMap<>();
         limits.put("memory", memory);
         limits.put("cpu", cpu);
-        if (asked.hasPidsLimit() && asked.getPidsLimit() != 0) {
+        if (requested.hasPidsLimit() && requested.getPidsLimit() != 0) {
             Map<String, Object> pids = new LinkedHashMap<>();
-            pids.put("limit", asked.getPidsLimit() < 0 ? -1L : asked.getPidsLimit());
+            pids.put("limit", requested.getPidsLimit() < 0 ? -1L : requested.getPidsLimit());
             limits.put("pids", pids);
         }
         Map<String, Object> block = new LinkedHashMap<>();
-        putPositive(block, "weight", asked.getBlkioWeight());
-        putThrottles(block, "throttleReadBpsDevice", asked.getBlkioDeviceReadBpsList());
-        putThrottles(block, "throttleWriteBpsDevice", asked.getBlkioDeviceWriteBpsList());
-        putThrottles(block, "throttleReadIOPSDevice", asked.getBlkioDeviceReadIopsList());
-        putThrottles(block, "throttleWriteIOPSDevice", asked.getBlkioDeviceWriteIopsList());
-        if (asked.getBlkioWeightDeviceCount() > 0) {
+        putPositive(block, "weight", requested.getBlkioWeight());
+        putThrottles(block, "throttleReadBpsDevice", requested.getBlkioDeviceReadBpsList());
+        putThrottles(block, "throttleWriteBpsDevice", requested.getBlkioDeviceWriteBpsList());
+        putThrottles(block, "throttleReadIOPSDevice", requested.getBlkioDeviceReadIopsList());
+        putThrottles(block, "throttleWriteIOPSDevice", requested.getBlkioDeviceWriteIopsList());
+        if (requested.getBlkioWeightDeviceCount() > 0) {
             List<Map<String, Object>> weights = new ArrayList<>();
-            for (WeightDevice each : asked.getBlkioWeightDeviceList()) {
+            for (WeightDevice each : requested.getBlkioWeightDeviceList()) {
                 Map<String, Object> weight = numbers(each.getPath());
                 weight.put("weight", each.getWeight());
                 weights.add(weight);
@@ -465,9 +476,9 @@ public final class OciSpecification {
         return limits;
     }
 
-    private static void putThrottles(Map<String, Object> block, String name, List<ThrottleDevice> asked) {
+    private static void putThrottles(Map<String, Object> block, String name, List<ThrottleDevice> requested) {
         List<Map<String, Object>> throttles = new ArrayList<>();
-        for (ThrottleDevice each : asked) {
+        for (ThrottleDevice each : requested) {
             Map<String, Object> throttle = numbers(each.getPath());
             throttle.put("rate", each.getRate());
             throttles.add(throttle);

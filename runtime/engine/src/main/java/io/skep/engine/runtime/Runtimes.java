@@ -19,13 +19,13 @@ import org.slf4j.LoggerFactory;
  * The configured OCI runtimes, such as runc and crun, and their options for containerd's shim.
  *
  * @param paths of the binaries, by runtime name
- * @param normal name of the default runtime
- * @param refusing names of the runtimes that do not work on this host
- * @param patience time limit for one runtime call, after which the runtime is killed
+ * @param defaultName name of the default runtime
+ * @param incompatible names of the runtimes that do not work on this host
+ * @param callTimeout time limit for one runtime call, after which the runtime is killed
  */
-public record Runtimes(Map<String, String> paths, String normal, Set<String> refusing, Duration patience) {
+public record Runtimes(Map<String, String> paths, String defaultName, Set<String> incompatible, Duration callTimeout) {
     /** Longer than any call takes on a slow, busy host. */
-    public static final Duration PATIENCE = Duration.ofMinutes(2);
+    public static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(Runtimes.class);
     private static final String SHIM = "io.containerd.runc.v2";
@@ -34,10 +34,10 @@ public record Runtimes(Map<String, String> paths, String normal, Set<String> ref
 
     public Runtimes {
         paths = Map.copyOf(paths);
-        refusing = Set.copyOf(refusing);
-        if (!paths.containsKey(normal)) {
-            throw EngineException.invalid(
-                    "invalid default runtime \"" + normal + "\": expected one of " + new TreeMap<>(paths).keySet());
+        incompatible = Set.copyOf(incompatible);
+        if (!paths.containsKey(defaultName)) {
+            throw EngineException.invalid("invalid default runtime \"" + defaultName + "\": expected one of "
+                    + new TreeMap<>(paths).keySet());
         }
     }
 
@@ -56,21 +56,21 @@ public record Runtimes(Map<String, String> paths, String normal, Set<String> ref
             paths.putIfAbsent(CRUN, CRUN);
         }
         boolean withoutRunc = !installed.test(paths.getOrDefault(RUNC, RUNC)) && paths.containsKey(CRUN);
-        return new Runtimes(paths, !normal.isEmpty() ? normal : withoutRunc ? CRUN : RUNC, PATIENCE);
+        return new Runtimes(paths, !normal.isEmpty() ? normal : withoutRunc ? CRUN : RUNC, CALL_TIMEOUT);
     }
 
     /** Returns the same runtimes once it is known which of them cannot be used on a machine. */
-    public Runtimes on(Host host) throws InterruptedException {
+    public Runtimes checkedAgainst(HostFeatures host) throws InterruptedException {
         Set<String> unusable = new HashSet<>();
         for (Map.Entry<String, String> each : paths.entrySet()) {
             if (host.mixedCgroups() && RuntimeVersion.of(each.getValue()).name().equals(CRUN)) {
                 unusable.add(each.getKey());
-                if (each.getKey().equals(normal)) {
-                    LOG.warn(refusal(normal));
+                if (each.getKey().equals(defaultName)) {
+                    LOG.warn(incompatibilityMessage(defaultName));
                 }
             }
         }
-        return new Runtimes(paths, normal, unusable, patience);
+        return new Runtimes(paths, defaultName, unusable, callTimeout);
     }
 
     /**
@@ -83,15 +83,15 @@ public record Runtimes(Map<String, String> paths, String normal, Set<String> ref
     public Runtimes preferringCrun(Path folder, String controlGroupParent) throws InterruptedException {
         String program = paths.get(CRUN);
         if (program == null
-                || normal.equals(CRUN)
-                || refusing.contains(CRUN)
-                || !RuntimeTrial.succeeds(program, folder, controlGroupParent)) {
+                || defaultName.equals(CRUN)
+                || incompatible.contains(CRUN)
+                || !RuntimeProbe.succeeds(program, folder, controlGroupParent)) {
             return this;
         }
-        return new Runtimes(paths, CRUN, refusing, patience);
+        return new Runtimes(paths, CRUN, incompatible, callTimeout);
     }
 
-    private static String refusal(String name) {
+    private static String incompatibilityMessage(String name) {
         return "runtime " + name + " does not support this host's hybrid cgroup v1 and v2 hierarchy"
                 + " (/sys/fs/cgroup/unified/cgroup.controllers is not empty): use runc, or boot with"
                 + " the kernel option systemd.unified_cgroup_hierarchy=1";
@@ -102,9 +102,9 @@ public record Runtimes(Map<String, String> paths, String normal, Set<String> ref
         if (!name.isEmpty() && !paths.containsKey(name)) {
             throw EngineException.invalid("unknown or invalid runtime name: " + name);
         }
-        String asked = name.isEmpty() ? normal : name;
-        if (refusing.contains(asked)) {
-            throw EngineException.invalid(refusal(asked));
+        String asked = name.isEmpty() ? defaultName : name;
+        if (incompatible.contains(asked)) {
+            throw EngineException.invalid(incompatibilityMessage(asked));
         }
     }
 
@@ -114,7 +114,7 @@ public record Runtimes(Map<String, String> paths, String normal, Set<String> ref
      * @param name a runtime, or empty for the default
      */
     public Container.Runtime of(String name) {
-        String program = paths.getOrDefault(name.isEmpty() ? normal : name, "");
+        String program = paths.getOrDefault(name.isEmpty() ? defaultName : name, "");
         Options options = Options.newBuilder().setBinaryName(program).build();
         return Container.Runtime.newBuilder()
                 .setName(SHIM)

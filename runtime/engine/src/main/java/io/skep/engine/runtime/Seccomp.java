@@ -68,7 +68,7 @@ public final class Seccomp {
     }
 
     /** Returns the profile of a container with these capabilities whose user asked for none. */
-    public Map<String, Object> normal(Collection<String> capabilities) {
+    public Map<String, Object> defaultProfile(Collection<String> capabilities) {
         List<Object> rules = new ArrayList<>();
         List<String> allowed = new ArrayList<>();
         for (String line : LINES) {
@@ -147,7 +147,7 @@ public final class Seccomp {
      *
      * @throws EngineException INVALID when it is none
      */
-    Map<String, Object> of(String json, Collection<String> capabilities) {
+    Map<String, Object> customProfile(String json, Collection<String> capabilities) {
         Map<String, Object> asked = parse(json);
         Map<String, Object> profile = new LinkedHashMap<>();
         profile.put("defaultAction", text(asked, "defaultAction", ""));

@@ -1,8 +1,8 @@
 package io.skep.engine.runtime;
 
 import io.skep.common.EngineException;
-import io.skep.common.Mounted;
-import io.skep.engine.file.Mountings;
+import io.skep.common.OciMount;
+import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
 import io.skep.linux.LinuxFiles;
@@ -22,21 +22,22 @@ public final class SharedMemory {
     private SharedMemory() {}
 
     /** Returns what is mounted at {@code /dev/shm}; nothing for a container that shares none. */
-    public static List<Mounted> activate(Path folder, ContainerRecord container) throws IOException {
+    public static List<OciMount> activate(Path folder, ContainerRecord container) throws IOException {
         HostConfig host = container.getHostConfig();
         if (host.getIpcMode().equals("shareable")) {
             Path own = folder.resolve(container.getId());
             Files.createDirectories(own);
             LinuxFiles.unmount(own, LinuxFiles.MNT_DETACH);
-            Mountings.mount(
+            HostMounts.mount(
                     "shm",
                     own,
                     "tmpfs",
                     List.of("nosuid", "noexec", "nodev", "mode=1777", "size=" + host.getShmSize()));
             return bind(own);
         }
-        if (host.getIpcMode().startsWith(HostConfigRules.JOINED)) {
-            Path others = folder.resolve(host.getIpcMode().substring(HostConfigRules.JOINED.length()));
+        if (host.getIpcMode().startsWith(HostConfigValidator.CONTAINER_MODE_PREFIX)) {
+            Path others =
+                    folder.resolve(host.getIpcMode().substring(HostConfigValidator.CONTAINER_MODE_PREFIX.length()));
             if (!Files.isDirectory(others)) {
                 throw EngineException.conflict(
                         "cannot join IPC of a container that is not shareable: create it with --ipc shareable");
@@ -46,8 +47,8 @@ public final class SharedMemory {
         return List.of();
     }
 
-    private static List<Mounted> bind(Path source) {
-        return List.of(new Mounted("/dev/shm", "bind", source.toString(), List.of("rbind", "rprivate")));
+    private static List<OciMount> bind(Path source) {
+        return List.of(new OciMount("/dev/shm", "bind", source.toString(), List.of("rbind", "rprivate")));
     }
 
     public static void deactivate(Path folder, ContainerRecord container) {

@@ -15,15 +15,15 @@ import java.util.Set;
  * A mount that is declared in the host's fstab or in a systemd mount unit.
  *
  * @param options comma-separated
- * @param origin the file that declares it
+ * @param sourceFile the file that declares it
  */
-record DeclaredMount(Path target, String type, String options, Path origin) {
+record DeclaredMount(Path target, String type, String options, Path sourceFile) {
     private static final Set<String> CLUSTER_TYPES =
             Set.of("glusterfs", "ceph", "gfs2", "ocfs2", "lustre", "beegfs", "moosefs", "lizardfs", "davfs", "fuse");
 
     /** Returns whether it needs the network or a program, and so may come later than the engine. */
     boolean isShared() {
-        return NetworkShares.isOne(type)
+        return NetworkShares.isNetworkType(type)
                 || CLUSTER_TYPES.contains(type)
                 || type.startsWith("fuse.")
                 || List.of(options.split(",", -1)).contains("_netdev");

@@ -1,7 +1,7 @@
 package io.skep.engine.volume;
 
 import io.skep.containerd.Containerd;
-import io.skep.containerd.Layers;
+import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.record.ContainerRecord;
@@ -18,10 +18,10 @@ public final class ImageMounts {
     static final String TYPE = "image";
 
     private final Containerd containerd;
-    private final Layers layers;
+    private final LayerStore layers;
     private final ImageSource images;
 
-    public ImageMounts(Containerd containerd, Layers layers, ImageSource images) {
+    public ImageMounts(Containerd containerd, LayerStore layers, ImageSource images) {
         this.containerd = containerd;
         this.layers = layers;
         this.images = images;
@@ -55,7 +55,7 @@ public final class ImageMounts {
     /** Lets containerd collect the views of a container. */
     void release(ContainerRecord container) {
         if (!of(container).isEmpty()) {
-            Lease.end(containerd, leaseId(container.getId()));
+            Lease.release(containerd, leaseId(container.getId()));
         }
     }
 

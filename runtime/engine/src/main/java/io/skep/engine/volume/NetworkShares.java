@@ -29,7 +29,7 @@ final class NetworkShares {
 
     private NetworkShares() {}
 
-    static boolean isOne(String type) {
+    static boolean isNetworkType(String type) {
         return NFS.contains(type) || CIFS.contains(type);
     }
 
@@ -73,7 +73,7 @@ final class NetworkShares {
     }
 
     /** Does what may wait in the kernel for long on a thread of its own, as virtual threads share a few. */
-    static void apart(Call call) throws IOException {
+    static void runOnPlatformThread(Call call) throws IOException {
         FutureTask<Boolean> task = new FutureTask<>(() -> {
             call.run();
             return true;

@@ -1,12 +1,12 @@
 package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
-import io.skep.common.Mounted;
+import io.skep.common.OciMount;
 import io.skep.containerd.types.Mount;
+import io.skep.engine.file.ConfinedRoot;
+import io.skep.engine.file.ConfinedRoot.Entry;
+import io.skep.engine.file.HostMounts;
 import io.skep.engine.file.MountedRoot;
-import io.skep.engine.file.Mountings;
-import io.skep.engine.file.Root;
-import io.skep.engine.file.Root.Place;
 import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
@@ -14,7 +14,7 @@ import io.skep.engine.record.Driver;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
-import io.skep.engine.volume.MountRequests.Wanted;
+import io.skep.engine.volume.MountParser.MountSpec;
 import io.skep.linux.DiskSync;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
@@ -48,16 +48,16 @@ import org.slf4j.LoggerFactory;
  * bind-mounted at a private location that is passed to the runtime. If the runtime got the original path, a link
  * created at the last moment could escape the volume.
  */
-public final class VolumeMounts implements MountSource {
+public final class VolumeMounts implements MountProvider {
     /** Whether this machine's kernel can make a mount read-only with all that is mounted below it. */
-    static final boolean PROTECTS_ALL = protectsAll(System.getProperty("os.version"));
+    static final boolean RECURSIVE_READ_ONLY = supportsRecursiveReadOnly(System.getProperty("os.version"));
 
     private static final Logger LOG = LoggerFactory.getLogger(VolumeMounts.class);
     private static final int PIPE_BYTES = 256 << 10;
 
     private final Volumes volumes;
     private final ImageMounts images;
-    private final Path folder;
+    private final Path directory;
     private final ExecutorService executor;
 
     /**
@@ -68,25 +68,25 @@ public final class VolumeMounts implements MountSource {
     public VolumeMounts(Volumes volumes, ImageMounts images, Path folder, ExecutorService executor) throws IOException {
         this.volumes = volumes;
         this.images = images;
-        this.folder = folder;
+        this.directory = folder;
         this.executor = executor;
-        MountedRoot.clear(roots());
+        MountedRoot.unmountStale(roots());
     }
 
     private Path roots() {
-        return folder.resolve("roots");
+        return directory.resolve("roots");
     }
 
     @Override
-    public void remember(ContainerRecord container) {
-        Volumes.of(container).forEach(name -> volumes.use(name, container.getId()));
+    public void register(ContainerRecord container) {
+        Volumes.namesUsedBy(container).forEach(name -> volumes.addReference(name, container.getId()));
     }
 
     @Override
     public void requireSources(HostConfig host) {
         for (var mount : host.getMountsList()) {
             if (mount.getType().equals("bind")) {
-                SharedFolders.OF_HOST.requireMounted(mount.getSource());
+                SharedMountGuard.OF_HOST.requireMounted(mount.getSource());
             } else if (mount.getType().equals("volume")) {
                 volumes.requireSource(
                         mount.getSource(),
@@ -99,7 +99,7 @@ public final class VolumeMounts implements MountSource {
     public List<MountPoint> create(ContainerRecord container, Function<String, ContainerRecord> others) {
         List<MountPoint> points = new ArrayList<>();
         try {
-            for (Wanted wanted : MountRequests.read(container, others).values()) {
+            for (MountSpec wanted : MountParser.parse(container, others).values()) {
                 MountPoint point = wanted.point();
                 if (point.getType().equals(ImageMounts.TYPE)) {
                     // Added first, so that a failure releases its lease.
@@ -119,7 +119,7 @@ public final class VolumeMounts implements MountSource {
                         .putAllDriverOpts(driver == null ? Map.of() : driver.getOptionsMap())
                         .putAllLabels(wanted.volumeLabels())
                         .build());
-                volumes.use(volume.getName(), container.getId());
+                volumes.addReference(volume.getName(), container.getId());
                 points.add(point.toBuilder()
                         .setName(volume.getName())
                         .setSource(volume.getMountpoint())
@@ -142,7 +142,7 @@ public final class VolumeMounts implements MountSource {
         }
         try (MountedRoot image = MountedRoot.of(roots(), rootfs, true)) {
             for (MountPoint point : copied) {
-                try (Place place = image.root().place(point.getDestination(), true)) {
+                try (Entry place = image.root().entry(point.getDestination(), true)) {
                     Path data = volumes.mount(point.getName(), container.getId(), attributes(container, point));
                     try {
                         copy(place, data);
@@ -156,7 +156,7 @@ public final class VolumeMounts implements MountSource {
         }
     }
 
-    private void copy(Place from, Path to) throws IOException {
+    private void copy(Entry from, Path to) throws IOException {
         try (DirectoryStream<Path> each = Files.newDirectoryStream(to)) {
             if (each.iterator().hasNext()) {
                 return;
@@ -164,7 +164,7 @@ public final class VolumeMounts implements MountSource {
         }
         try (PipedInputStream in = new PipedInputStream(PIPE_BYTES);
                 PipedOutputStream out = new PipedOutputStream(in);
-                Root root = Root.of(to)) {
+                ConfinedRoot root = ConfinedRoot.of(to)) {
             Future<?> written = executor.submit(() -> {
                 try (out) {
                     TreeArchive.write(from, "", anywhere -> true, out);
@@ -201,17 +201,17 @@ public final class VolumeMounts implements MountSource {
     }
 
     @Override
-    public List<Mounted> activate(ContainerRecord container) {
-        List<Mounted> all = new ArrayList<>();
+    public List<OciMount> activate(ContainerRecord container) {
+        List<OciMount> all = new ArrayList<>();
         List<MountPoint> points = container.getMountsList();
         for (int i = 0; i < points.size(); i++) {
             MountPoint point = points.get(i);
             all.add(
                     switch (point.getType()) {
                         case "bind" -> bind(point);
-                        case "tmpfs" -> new Mounted(point.getDestination(), "tmpfs", "tmpfs", point.getOptionsList());
+                        case "tmpfs" -> new OciMount(point.getDestination(), "tmpfs", "tmpfs", point.getOptionsList());
                         case ImageMounts.TYPE ->
-                            new Mounted(
+                            new OciMount(
                                     point.getDestination(),
                                     "bind",
                                     image(container, point, i).toString(),
@@ -222,18 +222,18 @@ public final class VolumeMounts implements MountSource {
         container
                 .getHostConfig()
                 .getTmpfsMap()
-                .forEach((destination, options) -> all.add(new Mounted(
-                        "/" + Root.clean(destination),
+                .forEach((destination, options) -> all.add(new OciMount(
+                        "/" + ConfinedRoot.clean(destination),
                         "tmpfs",
                         "tmpfs",
-                        MountRequests.tmpfsOptions(destination, options))));
+                        MountParser.tmpfsOptions(destination, options))));
         // What lies in another comes after it.
         all.sort(Comparator.comparingInt(each -> Path.of(each.destination()).getNameCount()));
         return all;
     }
 
-    private static Mounted bind(MountPoint point) {
-        SharedFolders.OF_HOST.requireMounted(point.getSource());
+    private static OciMount bind(MountPoint point) {
+        SharedMountGuard.OF_HOST.requireMounted(point.getSource());
         Path source = Path.of(point.getSource());
         if (!Files.exists(source)) {
             if (!point.getMakesSource()) {
@@ -257,16 +257,16 @@ public final class VolumeMounts implements MountSource {
             options.add(readOnly(point));
         }
         options.add(point.getPropagation());
-        return new Mounted(point.getDestination(), "bind", point.getSource(), options);
+        return new OciMount(point.getDestination(), "bind", point.getSource(), options);
     }
 
     /** Returns the option that protects a mount, and all that is mounted below it unless that is not wanted. */
     private static String readOnly(MountPoint point) {
-        return PROTECTS_ALL && !point.getOptionsList().contains("ro") ? "rro" : "ro";
+        return RECURSIVE_READ_ONLY && !point.getOptionsList().contains("ro") ? "rro" : "ro";
     }
 
     /** Linux can do that since 5.12. */
-    public static boolean protectsAll(String release) {
+    public static boolean supportsRecursiveReadOnly(String release) {
         String[] numbers = release.split("\\D+", 3);
         return numbers.length > 1 && Integer.parseInt(numbers[0]) * 1000 + Integer.parseInt(numbers[1]) >= 5012;
     }
@@ -278,8 +278,8 @@ public final class VolumeMounts implements MountSource {
             return;
         }
         try {
-            Mountings.Known mount = Mountings.of(source.toRealPath());
-            if (!mount.shared() && (shared || !mount.follows())) {
+            HostMounts.MountInfo mount = HostMounts.containing(source.toRealPath());
+            if (!mount.shared() && (shared || !mount.slave())) {
                 throw EngineException.invalid("path " + source + " is mounted on " + mount.target()
                         + " but it is not a shared" + (follows ? " or slave" : "") + " mount");
             }
@@ -288,7 +288,7 @@ public final class VolumeMounts implements MountSource {
         }
     }
 
-    private Mounted volume(ContainerRecord container, MountPoint point, int index) {
+    private OciMount volume(ContainerRecord container, MountPoint point, int index) {
         Path source = volumes.mount(point.getName(), container.getId(), attributes(container, point));
         if (!point.getSubpath().isEmpty()) {
             source = subpath(container, point, source, index);
@@ -300,7 +300,7 @@ public final class VolumeMounts implements MountSource {
             options.add(readOnly(point));
         }
         options.add(point.getPropagation().isEmpty() ? "rprivate" : point.getPropagation());
-        return new Mounted(point.getDestination(), "bind", source.toString(), options);
+        return new OciMount(point.getDestination(), "bind", source.toString(), options);
     }
 
     private Path image(ContainerRecord container, MountPoint point, int index) {
@@ -313,18 +313,19 @@ public final class VolumeMounts implements MountSource {
 
     private Path subpath(ContainerRecord container, MountPoint point, Path data, int index) {
         Path target = subpaths(container).resolve(Integer.toString(index));
-        try (Root root = Root.of(data)) {
-            int fd = root.open(Root.clean(point.getSubpath()), LinuxFiles.O_PATH);
+        try (ConfinedRoot root = ConfinedRoot.of(data)) {
+            int fd = root.open(ConfinedRoot.clean(point.getSubpath()), LinuxFiles.O_PATH);
             try {
                 Files.createDirectories(target.getParent());
                 LinuxFiles.unmount(target, LinuxFiles.MNT_DETACH);
                 Files.deleteIfExists(target);
-                if (Files.isDirectory(Root.path(fd))) {
+                if (Files.isDirectory(ConfinedRoot.path(fd))) {
                     Files.createDirectory(target);
                 } else {
                     Files.createFile(target);
                 }
-                LinuxFiles.mount(Root.path(fd).toString(), target, "", LinuxFiles.MS_BIND | LinuxFiles.MS_REC, "");
+                LinuxFiles.mount(
+                        ConfinedRoot.path(fd).toString(), target, "", LinuxFiles.MS_BIND | LinuxFiles.MS_REC, "");
             } finally {
                 LinuxFiles.close(fd);
             }
@@ -341,21 +342,21 @@ public final class VolumeMounts implements MountSource {
     }
 
     private Path subpaths(ContainerRecord container) {
-        return folder.resolve("subpaths").resolve(container.getId());
+        return directory.resolve("subpaths").resolve(container.getId());
     }
 
     @Override
     public void resume(ContainerRecord container) {
         for (MountPoint point : container.getMountsList()) {
             if (point.getType().equals("volume")) {
-                volumes.hold(point.getName(), container.getId(), attributes(container, point));
+                volumes.markMounted(point.getName(), container.getId(), attributes(container, point));
             }
         }
     }
 
     @Override
     public void deactivate(ContainerRecord container) {
-        Volumes.of(container).forEach(name -> volumes.unmount(name, container.getId()));
+        Volumes.namesUsedBy(container).forEach(name -> volumes.unmount(name, container.getId()));
         Path subpaths = subpaths(container);
         if (!Files.isDirectory(subpaths)) {
             return;
@@ -381,7 +382,7 @@ public final class VolumeMounts implements MountSource {
             if (!point.getType().equals("volume")) {
                 continue;
             }
-            volumes.leave(point.getName(), container.getId());
+            volumes.removeReference(point.getName(), container.getId());
             if (anonymousToo && point.getAnonymous() && !volumes.isUsed(point.getName())) {
                 try {
                     volumes.remove(point.getName(), true);
@@ -427,7 +428,7 @@ public final class VolumeMounts implements MountSource {
             case ImageMounts.TYPE ->
                 image(container, point, container.getMountsList().indexOf(point));
             case "bind" -> {
-                SharedFolders.OF_HOST.requireMounted(point.getSource());
+                SharedMountGuard.OF_HOST.requireMounted(point.getSource());
                 Path source = Path.of(point.getSource());
                 yield Files.exists(source) ? source : null;
             }

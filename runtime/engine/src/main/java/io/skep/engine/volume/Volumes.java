@@ -2,7 +2,7 @@ package io.skep.engine.volume;
 
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
-import io.skep.engine.file.Mountings;
+import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.MountPoint;
@@ -63,10 +63,10 @@ public final class Volumes {
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]+");
     private static final int NAME_BYTES = 32;
     private static final Set<String> OPTIONS = Set.of("type", "o", "device", "size");
-    private static final Map<String, List<String>> NEEDED =
+    private static final Map<String, List<String>> REQUIRED_OPTIONS =
             Map.of("device", List.of("type"), "type", List.of("device"), "o", List.of("device", "type"));
 
-    private final Path folder;
+    private final Path directory;
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
     private final SecureRandom random = new SecureRandom();
@@ -82,14 +82,14 @@ public final class Volumes {
     public Volumes(Path folder, InstantSource clock, Consumer<EngineEvent> events) throws IOException {
         Files.createDirectories(folder);
         // The kernel names mounts by their real paths.
-        this.folder = folder.toRealPath();
+        this.directory = folder.toRealPath();
         this.clock = clock;
         this.events = events;
         try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
             for (Path volume : each) {
                 if (!Files.exists(volume.resolve(RECORD))) {
                     // A creation that broke off, or a removal: neither leaves data that anybody has seen.
-                    if (!Mountings.isMounted(volume.resolve(DATA))) {
+                    if (!HostMounts.isMounted(volume.resolve(DATA))) {
                         AtomicFiles.deleteTree(volume);
                     }
                     continue;
@@ -182,21 +182,21 @@ public final class Volumes {
     }
 
     /** Makes a volume; one of that name that is there is returned as it is. */
-    public Volume create(CreateVolume asked) {
-        Map<String, String> labels = new HashMap<>(asked.getLabelsMap());
-        String name = asked.getName();
+    public Volume create(CreateVolume request) {
+        Map<String, String> labels = new HashMap<>(request.getLabelsMap());
+        String name = request.getName();
         if (name.isEmpty()) {
             byte[] bytes = new byte[NAME_BYTES];
             random.nextBytes(bytes);
             name = HexFormat.of().formatHex(bytes);
             labels.put(ANONYMOUS, "");
         }
-        check(name, asked);
+        check(name, request);
         lock.lock();
         try {
-            Volume there = byName.get(name);
-            if (there != null) {
-                return there;
+            Volume existing = byName.get(name);
+            if (existing != null) {
+                return existing;
             }
             Volume volume = Volume.newBuilder()
                     .setName(name)
@@ -204,17 +204,17 @@ public final class Volumes {
                     .setScope("local")
                     .setCreatedAt(
                             clock.instant().truncatedTo(ChronoUnit.SECONDS).toString())
-                    .setMountpoint(folder.resolve(name).resolve(DATA).toString())
+                    .setMountpoint(directory.resolve(name).resolve(DATA).toString())
                     .putAllLabels(labels)
-                    .putAllOptions(asked.getDriverOptsMap())
+                    .putAllOptions(request.getDriverOptsMap())
                     .build();
-            Path place = folder.resolve(name);
+            Path place = directory.resolve(name);
             Files.createDirectories(place.resolve(DATA));
             Files.setAttribute(place, "unix:mode", 0701);
             Files.setAttribute(place.resolve(DATA), "unix:mode", 0755);
             AtomicFiles.write(place.resolve(RECORD), volume.toByteArray());
             byName.put(name, volume);
-            tell("create", name, Map.of());
+            emitEvent("create", name, Map.of());
             return volume;
         } catch (IOException e) {
             throw EngineException.internal("create " + name + ": " + e.getMessage(), e);
@@ -223,10 +223,10 @@ public final class Volumes {
         }
     }
 
-    private static void check(String name, CreateVolume asked) {
-        if (!asked.getDriver().isEmpty() && !asked.getDriver().equals(LOCAL)) {
-            throw EngineException.notFound("error looking up volume plugin " + asked.getDriver() + ": plugin \""
-                    + asked.getDriver() + "\" not found");
+    private static void check(String name, CreateVolume request) {
+        if (!request.getDriver().isEmpty() && !request.getDriver().equals(LOCAL)) {
+            throw EngineException.notFound("error looking up volume plugin " + request.getDriver() + ": plugin \""
+                    + request.getDriver() + "\" not found");
         }
         if (name.length() == 1) {
             throw EngineException.invalid("create " + name
@@ -238,12 +238,12 @@ public final class Volumes {
                     + " \"[a-zA-Z0-9][a-zA-Z0-9_.-]\" are allowed. If you intended to pass a host directory, use"
                     + " absolute path");
         }
-        Map<String, String> options = asked.getDriverOptsMap();
+        Map<String, String> options = request.getDriverOptsMap();
         for (String option : new TreeSet<>(options.keySet())) {
             if (!OPTIONS.contains(option)) {
                 throw EngineException.invalid("create " + name + ": invalid option: \"" + option + "\"");
             }
-            for (String needed : NEEDED.getOrDefault(option, List.of())) {
+            for (String needed : REQUIRED_OPTIONS.getOrDefault(option, List.of())) {
                 if (!options.containsKey(needed)) {
                     throw EngineException.invalid("create " + name + ": missing required option: \"" + needed + "\"");
                 }
@@ -274,11 +274,11 @@ public final class Volumes {
             }
             unmount(volume);
             // The record first: what is half deleted is no volume any more.
-            AtomicFiles.delete(folder.resolve(name).resolve(RECORD));
+            AtomicFiles.delete(directory.resolve(name).resolve(RECORD));
             byName.remove(name);
-            AtomicFiles.deleteTree(folder.resolve(name));
+            AtomicFiles.deleteTree(directory.resolve(name));
             mounting.remove(name);
-            tell("destroy", name, Map.of());
+            emitEvent("destroy", name, Map.of());
         } catch (IOException e) {
             throw EngineException.internal("remove " + name + ": " + e.getMessage(), e);
         } finally {
@@ -291,14 +291,14 @@ public final class Volumes {
      *
      * @param names of the removed volumes
      */
-    public record Pruned(List<String> names, long bytes) {
-        public Pruned {
+    public record PruneReport(List<String> names, long bytes) {
+        public PruneReport {
             names = List.copyOf(names);
         }
     }
 
     /** Removes the volumes that no container uses and that are wanted gone. */
-    public Pruned prune(Predicate<Volume> wanted) {
+    public PruneReport prune(Predicate<Volume> wanted) {
         List<String> names = new ArrayList<>();
         long bytes = 0;
         for (Volume volume : all()) {
@@ -316,11 +316,11 @@ public final class Volumes {
         }
         events.accept(
                 new EngineEvent("volume", "prune", "", Map.of("reclaimed", Long.toString(bytes)), clock.instant()));
-        return new Pruned(names, bytes);
+        return new PruneReport(names, bytes);
     }
 
     /** Returns the volumes a container uses, each once. */
-    static Collection<String> of(ContainerRecord container) {
+    static Collection<String> namesUsedBy(ContainerRecord container) {
         Set<String> names = new TreeSet<>(Comparator.naturalOrder());
         for (MountPoint point : container.getMountsList()) {
             if (point.getType().equals("volume")) {
@@ -331,7 +331,7 @@ public final class Volumes {
     }
 
     /** A container uses a volume from now on, whether it runs or not. */
-    void use(String name, String containerId) {
+    void addReference(String name, String containerId) {
         lock.lock();
         try {
             users.computeIfAbsent(name, key -> new TreeSet<>()).add(containerId);
@@ -341,7 +341,7 @@ public final class Volumes {
     }
 
     /** A container does not use a volume any more. */
-    void leave(String name, String containerId) {
+    void removeReference(String name, String containerId) {
         lock.lock();
         try {
             remove(users, name, containerId);
@@ -370,12 +370,12 @@ public final class Volumes {
             Path data = Path.of(volume.getMountpoint());
             if (volume.getOptionsMap().containsKey("device")) {
                 requireSource(volume.getOptionsMap());
-                NetworkShares.apart(() -> dropIfDead(data));
-                if (!Mountings.isMounted(data)) {
+                NetworkShares.runOnPlatformThread(() -> dropIfDead(data));
+                if (!HostMounts.isMounted(data)) {
                     mount(data, volume.getOptionsMap());
                 }
             }
-            hold(name, containerId, attributes);
+            markMounted(name, containerId, attributes);
             return data;
         } catch (IOException e) {
             throw EngineException.internal("failed to mount volume " + name + ": " + e.getMessage(), e);
@@ -385,11 +385,11 @@ public final class Volumes {
     }
 
     /** A container has a volume mounted, which stays so until its end. */
-    void hold(String name, String containerId, Map<String, String> attributes) {
+    void markMounted(String name, String containerId, Map<String, String> attributes) {
         lock.lock();
         try {
             if (mounted.computeIfAbsent(name, key -> new TreeSet<>()).add(containerId)) {
-                tell("mount", name, attributes);
+                emitEvent("mount", name, attributes);
             }
         } finally {
             lock.unlock();
@@ -401,7 +401,7 @@ public final class Volumes {
         try {
             LinuxFiles.close(LinuxFiles.open(data, LinuxFiles.O_RDONLY | LinuxFiles.O_DIRECTORY));
         } catch (LinuxException e) {
-            if (e.number() == LinuxException.ENOTCONN) {
+            if (e.errno() == LinuxException.ENOTCONN) {
                 LinuxFiles.unmount(data, LinuxFiles.MNT_DETACH);
             }
         }
@@ -412,11 +412,11 @@ public final class Volumes {
         String device = options.getOrDefault("device", "");
         String details = options.getOrDefault("o", "");
         try {
-            if (NetworkShares.isOne(type)) {
-                NetworkShares.apart(
-                        () -> Mountings.mount(device, data, type, NetworkShares.options(type, device, details)));
+            if (NetworkShares.isNetworkType(type)) {
+                NetworkShares.runOnPlatformThread(
+                        () -> HostMounts.mount(device, data, type, NetworkShares.options(type, device, details)));
             } else {
-                Mountings.mount(device, data, type, List.of(details.split(",", -1)));
+                HostMounts.mount(device, data, type, List.of(details.split(",", -1)));
             }
         } catch (IOException e) {
             throw EngineException.internal(
@@ -428,7 +428,7 @@ public final class Volumes {
     }
 
     private static String advice(String type, IOException failure) {
-        return failure instanceof LinuxException refusal && refusal.number() == LinuxException.ENODEV
+        return failure instanceof LinuxException refusal && refusal.errno() == LinuxException.ENODEV
                 ? "; the kernel does not support file system type \"" + type + "\": install its module, or, if it"
                         + " needs a mount helper, add it to /etc/fstab and bind-mount its directory"
                 : "";
@@ -440,20 +440,20 @@ public final class Volumes {
      * @param options what the volume will be made with unless it is there
      */
     void requireSource(String name, Map<String, String> options) {
-        Volume there;
+        Volume existing;
         lock.lock();
         try {
-            there = byName.get(name);
+            existing = byName.get(name);
         } finally {
             lock.unlock();
         }
-        requireSource(there == null ? options : there.getOptionsMap());
+        requireSource(existing == null ? options : existing.getOptionsMap());
     }
 
     private static void requireSource(Map<String, String> options) {
         String device = options.get("device");
-        if (device != null && !NetworkShares.isOne(options.getOrDefault("type", ""))) {
-            SharedFolders.OF_HOST.requireMounted(device);
+        if (device != null && !NetworkShares.isNetworkType(options.getOrDefault("type", ""))) {
+            SharedMountGuard.OF_HOST.requireMounted(device);
         }
     }
 
@@ -475,7 +475,7 @@ public final class Volumes {
                 unmount(unused);
             }
             if (was) {
-                tell("unmount", name, Map.of("container", containerId));
+                emitEvent("unmount", name, Map.of("container", containerId));
             }
         } catch (IOException e) {
             LOG.warn("volume {}: failed to unmount: {}", name, e.getMessage());
@@ -488,13 +488,13 @@ public final class Volumes {
         Path data = Path.of(volume.getMountpoint());
         if (volume.getOptionsMap().containsKey("device")) {
             LinuxFiles.unmount(data, LinuxFiles.MNT_DETACH);
-            if (Mountings.isMounted(data)) {
+            if (HostMounts.isMounted(data)) {
                 throw new IOException(data + " is still mounted");
             }
         }
     }
 
-    private void tell(String action, String name, Map<String, String> more) {
+    private void emitEvent(String action, String name, Map<String, String> more) {
         Map<String, String> attributes = new HashMap<>(more);
         attributes.put("driver", LOCAL);
         events.accept(new EngineEvent("volume", action, name, attributes, clock.instant()));

@@ -61,7 +61,7 @@ class PaxInputTest {
     }
 
     @Example
-    void aSizeThatIsNoneIsRefused() throws IOException {
+    void rejectsInvalidSize() throws IOException {
         assertThat(read(archive("size", "3"))).isEqualTo(1);
         for (String size : new String[] {"-3", "9223372036854775807", "x"}) {
             assertThatThrownBy(() -> read(archive("size", size)))
@@ -128,7 +128,7 @@ class PaxInputTest {
     }
 
     @Property(seed = "1")
-    void anyArchiveIsReadOrRefused(@ForAll("damaged") byte[] archive) {
+    void parsesOrRejectsAnyArchive(@ForAll("damaged") byte[] archive) {
         try {
             assertThat(read(archive)).isLessThan(10);
         } catch (IOException | EngineException e) {

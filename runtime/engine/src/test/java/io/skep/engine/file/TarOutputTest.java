@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Archives are read back with an independent tar implementation. */
 class TarOutputTest {
     @Test
-    void keepsWhatHasNoRoomInAHeader() throws IOException {
+    void preservesValuesThatOverflowTheHeader() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         FileTime early = FileTime.from(Instant.ofEpochSecond(-5));
         String name = "long/".repeat(40) + "name";
@@ -44,7 +44,7 @@ class TarOutputTest {
     }
 
     @Test
-    void aLayerIsWhatItsDigestsSayAndShrinksAgainAfterNoise(@TempDir Path folder) throws IOException {
+    void layerMatchesDigestsAndResumesCompression(@TempDir Path folder) throws IOException {
         byte[] noise = new byte[1 << 20];
         new Random(1).nextBytes(noise);
         byte[] content = Arrays.copyOf(noise, 12 << 20);
@@ -52,11 +52,11 @@ class TarOutputTest {
         Files.write(upper.resolve("file"), content);
 
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        String diffId = PackedLayer.write(upper, out);
+        String diffId = LayerArchive.write(upper, out);
 
         byte[] packed = out.toByteArray();
         byte[] plain = new GZIPInputStream(new ByteArrayInputStream(packed)).readAllBytes();
-        assertThat(diffId).isEqualTo(Digests.of(plain)).isEqualTo(PackedLayer.diffId(upper));
+        assertThat(diffId).isEqualTo(Digests.of(plain)).isEqualTo(LayerArchive.diffId(upper));
         assertThat(packed.length).isLessThan(5 << 20);
         TarArchiveInputStream tar = new TarArchiveInputStream(new ByteArrayInputStream(plain));
         assertThat(tar.getNextEntry().getName()).isEqualTo("file");

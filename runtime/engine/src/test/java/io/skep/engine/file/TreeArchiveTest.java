@@ -19,7 +19,7 @@ final class TreeArchiveTest {
     private final TarArchiveOutputStream tar = new TarArchiveOutputStream(archive);
 
     @Test
-    void filesTakeThePlaceOfWhatIsThereAndOfEachOther(@TempDir Path folder) throws IOException {
+    void entriesReplaceExistingFiles(@TempDir Path folder) throws IOException {
         Files.createDirectories(folder.resolve("a/full/of"));
         Files.createSymbolicLink(folder.resolve("a/link"), Path.of("/nowhere"));
         Files.writeString(folder.resolve("a/file"), "a longer text that was there");
@@ -37,7 +37,7 @@ final class TreeArchiveTest {
     }
 
     @Test
-    void aFolderThatTheArchiveReplacesGetsNoMoreFiles(@TempDir Path folder) throws IOException {
+    void replacedDirectoryReceivesNoMoreFiles(@TempDir Path folder) throws IOException {
         Files.createDirectory(folder.resolve("other"));
         file("a/one", "1");
         TarArchiveEntry link = new TarArchiveEntry("a", TarConstants.LF_SYMLINK);
@@ -61,13 +61,13 @@ final class TreeArchiveTest {
 
     private void extract(Path folder) throws IOException {
         tar.close();
-        try (Root root = Root.of(folder)) {
+        try (ConfinedRoot root = ConfinedRoot.of(folder)) {
             TreeArchive.extract(root, "", new ByteArrayInputStream(archive.toByteArray()), false);
         }
     }
 
     @Test
-    void aTextIsNoArchive() {
+    void textIsNotDetectedAsArchive() {
         assertThat(TreeArchive.isArchive("bee ".repeat(128).getBytes(StandardCharsets.US_ASCII)))
                 .isFalse();
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.OutputStreamKind;
-import io.skep.engine.TestEngine;
+import io.skep.engine.container.TestEngine;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import java.io.ByteArrayOutputStream;
@@ -68,7 +68,7 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void theFormatIsThatOfDocker() throws Exception {
+    void matchesDockerFormat() throws Exception {
         try (JsonFileLog log = new JsonFileLog(path(), 0, 1, false, JsonFileLogTest::details)) {
             log.write(List.of(
                     new LogLine(OutputStreamKind.STDERR, START, ByteString.copyFromUtf8("a \"b\" \\ é\t\u0001\n"))));
@@ -79,9 +79,9 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void detailsStandBesideEachLine() throws Exception {
+    void writesAttributesWithEachLine() throws Exception {
         try (JsonFileLog log = new JsonFileLog(path(), 0, 1, false, JsonFileLogTest::details)) {
-            log.begun(ContainerRecord.newBuilder()
+            log.containerStarted(ContainerRecord.newBuilder()
                     .setConfig(Config.newBuilder().putLabels("b", "\"2\"").putLabels("a", "1"))
                     .build());
             log.write(List.of(line(1)));
@@ -94,19 +94,19 @@ final class JsonFileLogTest {
     }
 
     @Property(tries = 200, seed = "1")
-    void whateverIsWrittenIsReadAgain(@ForAll @Size(max = 200) byte[] bytes) {
+    void roundTripsAnyLine(@ForAll @Size(max = 200) byte[] bytes) {
         byte[] valid = new String(bytes, StandardCharsets.UTF_8).getBytes(StandardCharsets.UTF_8);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         LogLine written = new LogLine(OutputStreamKind.STDERR, START, ByteString.copyFrom(bytes));
-        LogEntry.encode(written, LogEntry.rest(Map.of(), START), out);
-        LogLine line = Objects.requireNonNull(LogEntry.decode(out.toByteArray(), 0, out.size()));
+        JsonLogEntry.encode(written, JsonLogEntry.suffix(Map.of(), START), out);
+        LogLine line = Objects.requireNonNull(JsonLogEntry.decode(out.toByteArray(), 0, out.size()));
         assertThat(line.text()).isEqualTo(ByteString.copyFrom(valid));
         assertThat(line.time()).isEqualTo(START);
         assertThat(line.stream()).isEqualTo(OutputStreamKind.STDERR);
     }
 
     @Test
-    void linesAreChosenByTailTimeAndStream() throws Exception {
+    void filtersByTailTimeAndStream() throws Exception {
         try (JsonFileLog log = new JsonFileLog(path(), 0, 1, false, JsonFileLogTest::details)) {
             log.write(IntStream.range(0, 10).mapToObj(JsonFileLogTest::line).toList());
             assertThat(read(log, ALL)).isEqualTo(lines(0, 10));
@@ -124,7 +124,7 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void aReaderThatDoesNotFollowEndsThoughTheContainerWritesOn() throws Exception {
+    void readWithoutFollowStopsAtInitialEnd() throws Exception {
         for (int filesMax : new int[] {1, 3}) {
             Path path = folder.resolve(filesMax + "-json.log");
             try (JsonFileLog log = new JsonFileLog(path, 1000, filesMax, false, JsonFileLogTest::details)) {
@@ -144,7 +144,7 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void theEndOfALongFileIsFoundWhereverItBegins() throws Exception {
+    void tailsLargeFile() throws Exception {
         try (JsonFileLog log = new JsonFileLog(path(), 0, 1, false, JsonFileLogTest::details)) {
             log.write(IntStream.range(0, 3000).mapToObj(JsonFileLogTest::line).toList());
             for (int tail : new int[] {1, 2, 1500, 2999, 3000, 4000}) {
@@ -155,7 +155,7 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void filesAreRotatedPackedAndReadAsOne() throws Exception {
+    void readsAcrossRotatedAndCompressedFiles() throws Exception {
         for (boolean compress : new boolean[] {false, true}) {
             Path path = folder.resolve(compress + "-json.log");
             try (JsonFileLog log = new JsonFileLog(path, 400, 4, compress, JsonFileLogTest::details)) {
@@ -177,11 +177,11 @@ final class JsonFileLogTest {
 
     @Test
     @Timeout(60)
-    void aFollowerSeesEverythingOnceAcrossRotationsUntilTheEnd() throws Exception {
+    void followerSeesEachLineOnceAcrossRotations() throws Exception {
         for (int filesMax : new int[] {1, 3}) {
             Path path = folder.resolve(filesMax + "-json.log");
             try (JsonFileLog log = new JsonFileLog(path, 2000, filesMax, false, JsonFileLogTest::details)) {
-                log.begun(ContainerRecord.getDefaultInstance());
+                log.containerStarted(ContainerRecord.getDefaultInstance());
                 BlockingQueue<String> seen = new LinkedBlockingQueue<>();
                 CompletableFuture<Void> over = new CompletableFuture<>();
                 Thread.ofVirtual().start(() -> {
@@ -199,7 +199,7 @@ final class JsonFileLogTest {
                     // A follower that keeps up misses nothing, however often the file changes.
                     assertThat(seen.poll(30, TimeUnit.SECONDS)).isEqualTo("line " + i);
                 }
-                log.ended();
+                log.containerStopped();
                 over.get(30, TimeUnit.SECONDS);
                 assertThat(seen).isEmpty();
             }
@@ -214,25 +214,25 @@ final class JsonFileLogTest {
                 "2024-02-29T23:59:59.000001Z",
                 "1969-12-31T23:59:59.999999999Z"
             })
-    void timesAreReadWithAsManyDigitsAsTheyHave(String time) {
+    void parsesTimestampsOfAnyPrecision(String time) {
         byte[] entry =
                 ("{\"log\":\"a\\n\",\"stream\":\"stdout\",\"time\":\"" + time + "\"}").getBytes(StandardCharsets.UTF_8);
-        assertThat(LogEntry.decode(entry, 0, entry.length))
+        assertThat(JsonLogEntry.decode(entry, 0, entry.length))
                 .isEqualTo(new LogLine(OutputStreamKind.STDOUT, Instant.parse(time), ByteString.copyFromUtf8("a\n")));
     }
 
     @Test
-    void anEntryThatIsCutAnywhereIsNone() {
+    void rejectsTruncatedEntry() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        LogEntry.encode(line(1), LogEntry.rest(Map.of("name", "value"), START), out);
+        JsonLogEntry.encode(line(1), JsonLogEntry.suffix(Map.of("name", "value"), START), out);
         for (int length = 0; length < out.size() - 1; length++) {
-            assertThat(LogEntry.decode(out.toByteArray(), 0, length)).isNull();
+            assertThat(JsonLogEntry.decode(out.toByteArray(), 0, length)).isNull();
         }
-        assertThat(LogEntry.decode(out.toByteArray(), 0, out.size() - 1)).isNotNull();
+        assertThat(JsonLogEntry.decode(out.toByteArray(), 0, out.size() - 1)).isNotNull();
     }
 
     @Test
-    void linesLongerThanWhatIsReadAtOnceAreWhole() throws Exception {
+    void readsLinesLongerThanBuffer() throws Exception {
         // Six bytes of JSON for each one of the text.
         String longest = "\u0001".repeat(LineSplitter.LINE_BYTES_MAX - 1) + "\n";
         try (JsonFileLog log = new JsonFileLog(path(), 0, 1, false, JsonFileLogTest::details)) {
@@ -245,7 +245,7 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void whatIsFarLongerThanAnyLineIsPassedOver() throws Exception {
+    void skipsOversizedEntry() throws Exception {
         try (JsonFileLog log = new JsonFileLog(path(), 0, 1, false, JsonFileLogTest::details)) {
             log.write(List.of(line(0)));
         }
@@ -257,7 +257,7 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void aTornLineIsPassedOver() throws Exception {
+    void skipsTornLine() throws Exception {
         try (JsonFileLog log = new JsonFileLog(path(), 0, 1, false, JsonFileLogTest::details)) {
             log.write(List.of(line(0)));
         }
@@ -272,7 +272,7 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void aLogGoesOnWhenItsDiskHasRoomAgain() throws Exception {
+    void resumesAfterDiskFull() throws Exception {
         mount("mount", "-t", "tmpfs", "-o", "size=16k", "tmpfs", folder.toString());
         try {
             Path filling = Files.write(folder.resolve("filling"), new byte[8192]);
@@ -299,13 +299,13 @@ final class JsonFileLogTest {
     }
 
     @Property(tries = 100, seed = "1")
-    void linesAreCutWhereTheyEndHoweverTheBytesCome(@ForAll @Size(max = 30) List<@Size(max = 9000) byte[]> chunks) {
+    void splitsLinesRegardlessOfChunking(@ForAll @Size(max = 30) List<@Size(max = 9000) byte[]> chunks) {
         LineSplitter splitter = new LineSplitter(OutputStreamKind.STDOUT, () -> START);
         ByteArrayOutputStream put = new ByteArrayOutputStream();
         List<LogLine> lines = new ArrayList<>();
         for (byte[] chunk : chunks) {
             put.writeBytes(chunk);
-            lines.addAll(splitter.take(chunk, chunk.length));
+            lines.addAll(splitter.split(chunk, chunk.length));
         }
         lines.addAll(splitter.end());
         ByteArrayOutputStream got = new ByteArrayOutputStream();
@@ -325,13 +325,13 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void aCharacterIsInOnePieceOfALongLine() {
+    void neverSplitsUtf8Character() {
         for (String character : List.of("ü", "蜂", "🐝")) {
             for (int before = 1; before <= 4; before++) {
                 LineSplitter splitter = new LineSplitter(OutputStreamKind.STDOUT, () -> START);
                 String text = "x".repeat(LineSplitter.LINE_BYTES_MAX - before) + character.repeat(3) + "\n";
                 byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-                assertThat(splitter.take(bytes, bytes.length).stream()
+                assertThat(splitter.split(bytes, bytes.length).stream()
                                 .map(line -> line.text().toStringUtf8())
                                 .reduce("", String::concat))
                         .isEqualTo(text);
@@ -340,10 +340,10 @@ final class JsonFileLogTest {
     }
 
     @Test
-    void aLongLineComesInPieces() {
+    void splitsLongLine() {
         LineSplitter splitter = new LineSplitter(OutputStreamKind.STDOUT, () -> START);
         byte[] text = ("x".repeat(40_000) + "\nshort\n").getBytes(StandardCharsets.UTF_8);
-        assertThat(splitter.take(text, text.length).stream()
+        assertThat(splitter.split(text, text.length).stream()
                         .map(line -> line.text().size()))
                 .containsExactly(16_384, 16_384, 40_001 - 2 * 16_384, 6);
     }

@@ -9,12 +9,12 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.skep.common.EngineException;
 import io.skep.common.OutputStreamKind;
-import io.skep.engine.TestEngine;
+import io.skep.engine.container.TestEngine;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.LogConfig;
-import io.skep.linux.Machine;
+import io.skep.linux.HostMachine;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -101,7 +101,7 @@ final class LogDriversTest {
         LogDrivers drivers = drivers(folder);
         drivers.check(container.getHostConfig().getLogConfig());
         ContainerLog log = drivers.open(container);
-        log.begun(container);
+        log.containerStarted(container);
         return log;
     }
 
@@ -118,8 +118,8 @@ final class LogDriversTest {
     }
 
     @Test
-    void syslogGetsWhatDockerSends() throws Exception {
-        String host = Machine.hostname();
+    void syslogMatchesDocker() throws Exception {
+        String host = HostMachine.hostname();
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
             String address = "syslog-address=udp://127.0.0.1:" + server.getLocalPort();
             ContainerRecord plain = container("syslog", address, "env=A", "tag={{.Name}}/{{.ImageName}}/{{.ID}}");
@@ -151,7 +151,7 @@ final class LogDriversTest {
     }
 
     @Test
-    void wrongOptionsAreRefusedByName() throws Exception {
+    void rejectsInvalidOptions() throws Exception {
         for (List<String> each : List.of(
                 List.of("syslog-address=x", "syslog-address should be in form proto://address"),
                 List.of("syslog-address=unix:///no/such", "/no/such not found"),
@@ -178,13 +178,13 @@ final class LogDriversTest {
 
     /** With the fields that Docker sends. */
     @Test
-    void gelfComesPackedInAsManyPacketsAsItNeeds() throws Exception {
+    void gelfIsCompressedAndChunked() throws Exception {
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
             String address = "gelf-address=udp://127.0.0.1:" + server.getLocalPort();
             try (ContainerLog log = begun(container("gelf", address, "env=A", "tag={{.Name}}"))) {
                 log.write(List.of(line(OutputStreamKind.STDERR, "err\n"), line(OutputStreamKind.STDOUT, "\n")));
                 assertThat(unpacked(packet(server)))
-                        .isEqualTo("{\"version\":\"1.1\",\"host\":\"" + Machine.hostname()
+                        .isEqualTo("{\"version\":\"1.1\",\"host\":\"" + HostMachine.hostname()
                                 + "\",\"short_message\":\"err\",\"timestamp\":"
                                 + BigDecimal.valueOf(TIME.toEpochMilli(), 3)
                                 + ",\"level\":3,\"_command\":\"\",\"_container_id\":\"" + ID
@@ -281,7 +281,7 @@ final class LogDriversTest {
     }
 
     @Test
-    void sizesAndNumbersOfFilesAreReadAsByDocker() throws Exception {
+    void parsesSizesAndFileCountsLikeDocker() throws Exception {
         for (String option : List.of("max-file=3", "max-size=0.5k", "max-size=1.5 MB", "max-size=-1")) {
             begun(container("json-file", option)).close();
         }
@@ -300,7 +300,7 @@ final class LogDriversTest {
     }
 
     @Test
-    void overTlsEachMessageSaysHowLongItIs() throws Exception {
+    void usesOctetCountingOverTls() throws Exception {
         Process made = run(
                 "openssl",
                 "req",
@@ -365,7 +365,7 @@ final class LogDriversTest {
 
     /** A journal of its own, in a place where only its process sees it as that of the machine. */
     @Test
-    void theJournalKeepsLinesWithTheirFields() throws Exception {
+    void journaldStoresLinesWithFields() throws Exception {
         Process journal = run(
                 "unshare",
                 "--mount",
@@ -387,7 +387,7 @@ final class LogDriversTest {
             LogDrivers drivers = drivers(socket);
             drivers.check(container.getHostConfig().getLogConfig());
             try (ContainerLog log = drivers.open(container)) {
-                log.begun(container);
+                log.containerStarted(container);
                 log.write(List.of(
                         line(OutputStreamKind.STDERR, "to the journal\n"),
                         line(OutputStreamKind.STDOUT, "x".repeat(LineSplitter.LINE_BYTES_MAX)),
@@ -445,7 +445,7 @@ final class LogDriversTest {
     }
 
     @Test
-    void aServerThatIsGoneHoldsNobodyUpAndGetsWhatWaited() throws Exception {
+    void buffersWithoutBlockingWhileServerIsDown() throws Exception {
         int port = freePort();
         ContainerLog log = begun(container("syslog", "syslog-address=tcp://127.0.0.1:" + port));
         log.write(List.of(line(OutputStreamKind.STDOUT, "0 first\n")));
@@ -461,7 +461,7 @@ final class LogDriversTest {
     }
 
     @Test
-    void aSlowServerGetsEverythingUnlessTheContainerMustNotWait() throws Exception {
+    void slowServerGetsAllLinesUnlessNonBlocking() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "syslog-address=tcp://127.0.0.1:" + server.getLocalPort();
             ContainerLog waiting = begun(container("syslog", address));

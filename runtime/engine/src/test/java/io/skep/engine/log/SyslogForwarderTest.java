@@ -17,7 +17,7 @@ class SyslogForwarderTest {
     Path folder;
 
     @Test
-    void aLineIsAMessageOfRfc5424() throws Exception {
+    void sendsRfc5424Message() throws Exception {
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress());
                 SyslogForwarder forwarder =
                         new SyslogForwarder("udp://127.0.0.1:" + server.getLocalPort(), "oak", "skep-audit")) {
@@ -36,7 +36,7 @@ class SyslogForwarderTest {
     /** More than is kept is sent to a syslog that is not there: a sender that waits would wait for good. */
     @Test
     @Timeout(30)
-    void nobodyWaitsForASyslogThatIsAway() throws Exception {
+    void neverBlocksWhenSyslogIsDown() throws Exception {
         try (SyslogForwarder forwarder =
                 new SyslogForwarder("unixgram://" + folder.resolve("gone"), "oak", "skep-audit")) {
             String line = "x".repeat(1000);

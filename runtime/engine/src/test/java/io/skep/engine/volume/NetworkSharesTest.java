@@ -12,7 +12,7 @@ final class NetworkSharesTest {
     }
 
     @Test
-    void theKernelIsToldTheAddressOfAServer() throws Exception {
+    void resolvesServerAddress() throws Exception {
         assertThat(options("nfs", ":/films", "addr=localhost,rw,nfsvers=4")).isEqualTo("addr=127.0.0.1,rw,nfsvers=4");
         assertThat(options("nfs", ":/films", "addr=10.0.0.9,ro")).isEqualTo("addr=10.0.0.9,ro");
         assertThat(options("nfs4", "localhost:/films", "rw")).isEqualTo("rw,addr=127.0.0.1");
@@ -23,13 +23,13 @@ final class NetworkSharesTest {
     }
 
     @Test
-    void aServerThatNobodyKnowsIsNamed() {
+    void reportsUnknownHost() {
         assertThatThrownBy(() -> options("nfs", ":/films", "addr=a..b"))
                 .hasMessage("error resolving passed in network volume address: lookup a..b: no such host");
     }
 
     @Test
-    void passwordsAreNotTold() {
+    void redactsPasswords() {
         assertThat(NetworkShares.withoutPassword("username=bee,password=honey,vers=3.0,pass=wax,nopass=1"))
                 .isEqualTo("username=bee,password=********,vers=3.0,pass=********,nopass=1");
     }

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * @param platform the platform of the referenced image, if an index declares it
  */
 public record ContentDescriptor(
-        String mediaType, String digest, long size, Map<String, String> annotations, Optional<Platform> platform) {
+        String mediaType, String digest, long size, Map<String, String> annotations, Optional<OciPlatform> platform) {
     public ContentDescriptor {
         annotations = Map.copyOf(annotations);
     }
@@ -28,8 +28,8 @@ public record ContentDescriptor(
         return new ContentDescriptor(mediaType, Digests.of(bytes), bytes.length);
     }
 
-    static ContentDescriptor of(Json json) throws IOException {
-        String digest = json.text("digest");
+    static ContentDescriptor of(OciJson json) throws IOException {
+        String digest = json.string("digest");
         if (!Reference.isDigest(digest)) {
             throw new IOException("invalid digest \"" + digest + "\": only sha256 is supported");
         }
@@ -38,15 +38,15 @@ public record ContentDescriptor(
             throw new IOException("invalid size " + size + " in descriptor of " + digest);
         }
         return new ContentDescriptor(
-                json.text("mediaType"),
+                json.string("mediaType"),
                 digest,
                 size,
                 json.map("annotations"),
-                json.has("platform") ? Optional.of(Platform.of(json.object("platform"))) : Optional.empty());
+                json.has("platform") ? Optional.of(OciPlatform.of(json.object("platform"))) : Optional.empty());
     }
 
     /** Returns it as a tree to be written as JSON. */
-    public Map<String, Object> tree() {
+    public Map<String, Object> toJson() {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("mediaType", mediaType);
         tree.put("digest", digest);

@@ -13,7 +13,7 @@ import java.util.List;
  * @param diffIds the digests of the uncompressed layers, from the bottom up
  */
 public record ImageConfig(
-        Platform platform,
+        OciPlatform platform,
         String created,
         String author,
         String comment,
@@ -37,42 +37,42 @@ public record ImageConfig(
 
     /** Reads a configuration. */
     public static ImageConfig parse(byte[] text) throws IOException {
-        Json json = Json.parse(text);
-        Json root = json.object("rootfs");
-        if (root.has("type") && !root.text("type").equals("layers")) {
-            throw new IOException("unsupported rootfs type \"" + root.text("type") + "\" in image configuration");
+        OciJson json = OciJson.parse(text);
+        OciJson root = json.object("rootfs");
+        if (root.has("type") && !root.string("type").equals("layers")) {
+            throw new IOException("unsupported rootfs type \"" + root.string("type") + "\" in image configuration");
         }
-        List<String> diffIds = root.texts("diff_ids");
+        List<String> diffIds = root.strings("diff_ids");
         for (String diffId : diffIds) {
             if (!Reference.isDigest(diffId)) {
                 throw new IOException("invalid layer diff ID \"" + diffId + "\": expected a sha256 digest");
             }
         }
         List<History> history = new ArrayList<>();
-        for (Json step : json.objects("history")) {
+        for (OciJson step : json.objects("history")) {
             history.add(new History(
-                    step.text("created"),
-                    step.text("created_by"),
-                    step.text("author"),
-                    step.text("comment"),
+                    step.string("created"),
+                    step.string("created_by"),
+                    step.string("author"),
+                    step.string("comment"),
                     step.flag("empty_layer")));
         }
         return new ImageConfig(
-                Platform.of(json),
-                json.text("created"),
-                json.text("author"),
-                json.text("comment"),
-                json.text("docker_version"),
+                OciPlatform.of(json),
+                json.string("created"),
+                json.string("author"),
+                json.string("comment"),
+                json.string("docker_version"),
                 config(json.object("config")),
                 diffIds,
                 history);
     }
 
-    private static Config config(Json json) throws IOException {
+    private static Config config(OciJson json) throws IOException {
         Config.Builder config = Config.newBuilder()
-                .setHostname(json.text("Hostname"))
-                .setDomainname(json.text("Domainname"))
-                .setUser(json.text("User"))
+                .setHostname(json.string("Hostname"))
+                .setDomainname(json.string("Domainname"))
+                .setUser(json.string("User"))
                 .setAttachStdin(json.flag("AttachStdin"))
                 .setAttachStdout(json.flag("AttachStdout"))
                 .setAttachStderr(json.flag("AttachStderr"))
@@ -80,26 +80,26 @@ public record ImageConfig(
                 .setTty(json.flag("Tty"))
                 .setOpenStdin(json.flag("OpenStdin"))
                 .setStdinOnce(json.flag("StdinOnce"))
-                .addAllEnv(json.texts("Env"))
-                .addAllCmd(json.texts("Cmd"))
+                .addAllEnv(json.strings("Env"))
+                .addAllCmd(json.strings("Cmd"))
                 .setArgsEscaped(json.flag("ArgsEscaped"))
-                .setImage(json.text("Image"))
+                .setImage(json.string("Image"))
                 .addAllVolumes(json.keys("Volumes"))
-                .setWorkingDir(json.text("WorkingDir"))
-                .addAllEntrypoint(json.texts("Entrypoint"))
+                .setWorkingDir(json.string("WorkingDir"))
+                .addAllEntrypoint(json.strings("Entrypoint"))
                 .setNetworkDisabled(json.flag("NetworkDisabled"))
-                .setMacAddress(json.text("MacAddress"))
-                .addAllOnBuild(json.texts("OnBuild"))
+                .setMacAddress(json.string("MacAddress"))
+                .addAllOnBuild(json.strings("OnBuild"))
                 .putAllLabels(json.map("Labels"))
-                .setStopSignal(json.text("StopSignal"))
-                .addAllShell(json.texts("Shell"));
+                .setStopSignal(json.string("StopSignal"))
+                .addAllShell(json.strings("Shell"));
         if (json.has("StopTimeout")) {
             config.setStopTimeout(Math.toIntExact(Math.clamp(json.number("StopTimeout"), -1L, Integer.MAX_VALUE)));
         }
         if (json.has("Healthcheck")) {
-            Json check = json.object("Healthcheck");
+            OciJson check = json.object("Healthcheck");
             config.setHealthcheck(HealthConfig.newBuilder()
-                    .addAllTest(check.texts("Test"))
+                    .addAllTest(check.strings("Test"))
                     .setInterval(check.number("Interval"))
                     .setTimeout(check.number("Timeout"))
                     .setStartPeriod(check.number("StartPeriod"))

@@ -48,12 +48,12 @@ public sealed interface ImageDocument {
             Map<String, Object> tree = new LinkedHashMap<>();
             tree.put("schemaVersion", 2);
             tree.put("mediaType", MediaTypes.OCI_MANIFEST);
-            tree.put("config", config.tree());
-            tree.put("layers", layers.stream().map(ContentDescriptor::tree).toList());
+            tree.put("config", config.toJson());
+            tree.put("layers", layers.stream().map(ContentDescriptor::toJson).toList());
             if (!annotations.isEmpty()) {
                 tree.put("annotations", new TreeMap<>(annotations));
             }
-            return Json.write(tree);
+            return OciJson.write(tree);
         }
     }
 
@@ -76,12 +76,12 @@ public sealed interface ImageDocument {
      * @throws IOException when it is not one that can be understood
      */
     static ImageDocument parse(String mediaType, byte[] text) throws IOException {
-        Json json = Json.parse(text);
+        OciJson json = OciJson.parse(text);
         if (json.number("schemaVersion") != 2) {
             throw new IOException("unsupported manifest schema version " + json.number("schemaVersion")
                     + ": only version 2 and OCI are supported; push the image again with a newer tool");
         }
-        String own = json.text("mediaType");
+        String own = json.string("mediaType");
         String kind = own.isEmpty() ? mediaType : own;
         if (!own.isEmpty() && isKnown(mediaType) && !own.equals(mediaType)) {
             throw new IOException("manifest media type " + own + " does not match content type " + mediaType);
@@ -99,7 +99,7 @@ public sealed interface ImageDocument {
         return manifest(json);
     }
 
-    private static Manifest manifest(Json json) throws IOException {
+    private static Manifest manifest(OciJson json) throws IOException {
         if (!json.has("config")) {
             throw new IOException("invalid manifest: config is missing");
         }
@@ -118,16 +118,16 @@ public sealed interface ImageDocument {
     }
 
     private static boolean isKnown(String mediaType) {
-        return MediaTypes.DOCUMENTS.contains(mediaType);
+        return MediaTypes.MANIFEST_TYPES.contains(mediaType);
     }
 
-    private static List<ContentDescriptor> descriptors(Json json, String name, int max) throws IOException {
-        List<Json> objects = json.objects(name);
+    private static List<ContentDescriptor> descriptors(OciJson json, String name, int max) throws IOException {
+        List<OciJson> objects = json.objects(name);
         if (objects.size() > max) {
             throw new IOException("manifest has " + objects.size() + " " + name + ": the limit is " + max);
         }
         List<ContentDescriptor> descriptors = new ArrayList<>();
-        for (Json object : objects) {
+        for (OciJson object : objects) {
             descriptors.add(ContentDescriptor.of(object));
         }
         return descriptors;

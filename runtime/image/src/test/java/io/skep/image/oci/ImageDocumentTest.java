@@ -30,7 +30,7 @@ final class ImageDocumentTest {
     }
 
     @Test
-    void aManifestIsReadAndWritten() throws IOException {
+    void roundTripsManifest() throws IOException {
         ImageDocument document = parse(MediaTypes.OCI_MANIFEST, MANIFEST);
         assertThat(document.children()).hasSize(2);
         byte[] written = ((ImageDocument.Manifest) document).bytes(Map.of());
@@ -51,14 +51,14 @@ final class ImageDocumentTest {
                 "[]|not an object",
                 "nonsense|invalid JSON"
             })
-    void whatCannotBeUnderstoodIsRefused(String text, String reason) {
+    void rejectsInvalidDocuments(String text, String reason) {
         assertThatThrownBy(() -> ImageDocument.parse(MediaTypes.OCI_MANIFEST, text.getBytes(StandardCharsets.UTF_8)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(reason);
     }
 
     @Property(tries = 2000, seed = "1")
-    void noBytesDoMoreThanBeRefused(@ForAll("damaged") byte[] document) {
+    void parsesOrRejectsCorruptInput(@ForAll("damaged") byte[] document) {
         try {
             assertThat(ImageDocument.parse(MediaTypes.OCI_MANIFEST, document).children())
                     .isNotNull();

@@ -42,7 +42,7 @@ final class ReferencePropertiesTest {
     }
 
     @Property(seed = "1")
-    void anyTextIsANameThatComesBackOrRefused(@ForAll("names") String text) {
+    void roundTripsOrRejectsAnyText(@ForAll("names") String text) {
         Reference reference;
         try {
             reference = Reference.parse(text);
@@ -55,7 +55,7 @@ final class ReferencePropertiesTest {
     }
 
     @Example
-    void aLongNameIsRefusedBeforeItIsLookedThrough() {
+    void rejectsLongNameBeforeMatching() {
         for (String piece : new String[] {"a.", "a-", "a/", "a"}) {
             String text = piece.repeat(1_000_000) + "a";
             assertThatThrownBy(() -> Reference.parse(text))

@@ -22,7 +22,7 @@ final class ReferenceTest {
         "hive.example/bee_1.2--3:T_1, hive.example/bee_1.2--3:T_1, hive.example/bee_1.2--3:T_1",
         "'[::1]:5000/bee', '[::1]:5000/bee:latest', '[::1]:5000/bee:latest'"
     })
-    void namesAreCompletedAndShortened(String text, String canonical, String familiar) {
+    void convertsBetweenCanonicalAndFamiliarForms(String text, String canonical, String familiar) {
         Reference reference = Reference.parse(text).orLatest();
         assertThat(reference.canonical()).isEqualTo(canonical);
         assertThat(reference.familiar()).isEqualTo(familiar);
@@ -30,7 +30,7 @@ final class ReferenceTest {
     }
 
     @Test
-    void aDigestOutweighsATag() {
+    void digestTakesPrecedenceOverTag() {
         Reference reference = Reference.parse("bee:1@" + DIGEST).orLatest();
         assertThat(reference.tag()).isEqualTo("1");
         assertThat(reference.version()).isEqualTo(DIGEST);
@@ -51,12 +51,12 @@ final class ReferenceTest {
         "_bee, invalid reference format",
         "host:port/bee, invalid reference format"
     })
-    void whatIsNoNameIsRefused(String text, String reason) {
+    void rejectsInvalidReferences(String text, String reason) {
         assertThatThrownBy(() -> Reference.parse(text)).hasMessageContaining(reason);
     }
 
     @Test
-    void anIdIsNoNameAndNoNameIsTooLong() {
+    void rejectsImageIdsAndOverlongNames() {
         assertThatThrownBy(() -> Reference.parse("ab".repeat(32)))
                 .hasMessageContaining("cannot specify 64-byte hexadecimal strings");
         assertThatThrownBy(() -> Reference.parse("a".repeat(300))).hasMessageContaining("255");

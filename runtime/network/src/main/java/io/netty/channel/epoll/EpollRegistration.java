@@ -27,7 +27,7 @@ public final class EpollRegistration extends ChannelInboundHandlerAdapter {
     }
 
     /** Called on the event loop of a channel that is registered; does nothing for one that is not of epoll. */
-    public static void keep(Channel channel) throws IOException {
+    public static void keepRegistered(Channel channel) throws IOException {
         if (channel instanceof AbstractEpollChannel polled) {
             polled.setFlag(Native.EPOLLERR);
             polled.pipeline().addFirst(new EpollRegistration(polled));

@@ -33,7 +33,7 @@ public final class Bridges {
     private final SecureRandom random = new SecureRandom();
 
     /** MAC addresses by bridge: one that is created again keeps it, as containers have it in their ARP caches. */
-    private final Map<String, String> hardwareOfBridges = new ConcurrentHashMap<>();
+    private final Map<String, String> bridgeMacs = new ConcurrentHashMap<>();
 
     /** @param mark the alias of created interfaces; unique among the engines of the host */
     public Bridges(NetworkNamespace host, String mark) {
@@ -47,20 +47,20 @@ public final class Bridges {
      * @param bridge name of the bridge
      * @param hostLink name of the bridge-side interface
      * @param link name of the container-side interface
-     * @param hardware MAC address of the container-side interface
+     * @param macAddress MAC address of the container-side interface
      * @param addresses IP addresses of the container
-     * @param apart whether the bridge port is isolated from other containers
+     * @param isolated whether the bridge port is isolated from other containers
      * @param mtu 0 for the default
      */
-    public record Cable(
+    public record VethPair(
             String bridge,
             String hostLink,
             String link,
-            String hardware,
+            String macAddress,
             List<Subnet> addresses,
-            boolean apart,
+            boolean isolated,
             int mtu) {
-        public Cable {
+        public VethPair {
             addresses = List.copyOf(addresses);
         }
     }
@@ -71,19 +71,19 @@ public final class Bridges {
      * @param own whether the engine manages the bridge, rather than the user
      * @throws IOException if an interface of that name is not the engine's
      */
-    public void make(String name, List<Subnet> addresses, int mtu, boolean own) throws IOException {
-        make(name, addresses, mtu, own, true);
+    public void ensure(String name, List<Subnet> addresses, int mtu, boolean own) throws IOException {
+        ensure(name, addresses, mtu, own, true);
     }
 
     /** Compares a bridge of the engine and restores it. Addresses that others have added to it stay. */
-    public void reconcile(Differences differences, String where, String name, List<Subnet> addresses, int mtu)
+    public void reconcile(NetworkDiff differences, String where, String name, List<Subnet> addresses, int mtu)
             throws IOException {
         differences.reconcile(
                 "bridge " + name + " of " + where,
                 () -> differences
                         .inventory(host)
-                        .compareLink(differences, where, name, addresses, Differences.RESTART_ENGINE),
-                () -> make(name, addresses, mtu, true, false));
+                        .compareLink(differences, where, name, addresses, NetworkDiff.RESTART_ENGINE),
+                () -> ensure(name, addresses, mtu, true, false));
     }
 
     /** Returns the sysctls of a bridge with these addresses of the engine. */
@@ -97,7 +97,7 @@ public final class Bridges {
         return sysctls;
     }
 
-    private void make(String name, List<Subnet> addresses, int mtu, boolean own, boolean exactly) throws IOException {
+    private void ensure(String name, List<Subnet> addresses, int mtu, boolean own, boolean exactly) throws IOException {
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
                 Optional<Netlink.Link> there = netlink.link(name);
@@ -105,8 +105,8 @@ public final class Bridges {
                     if (!own) {
                         throw new IOException("bridge " + name + " not found");
                     }
-                    String before = hardwareOfBridges.get(name);
-                    netlink.addBridge(name, before == null ? hardware() : bytes(before), mtu);
+                    String before = bridgeMacs.get(name);
+                    netlink.addBridge(name, before == null ? randomMac() : bytes(before), mtu);
                 } else if (!there.get().kind().equals("bridge")
                         || (own && !there.get().alias().equals(mark))) {
                     if (own) {
@@ -118,8 +118,8 @@ public final class Bridges {
                 Netlink.Link bridge = netlink.require(name);
                 int index = bridge.index();
                 if (own) {
-                    hardwareOfBridges.put(name, bridge.hardware());
-                    netlink.alias(index, mark);
+                    bridgeMacs.put(name, bridge.macAddress());
+                    netlink.setAlias(index, mark);
                     List<Subnet> before = exactly ? netlink.addresses(index) : List.of();
                     for (Subnet address : before) {
                         if (!addresses.contains(address) && !address.address().isLinkLocalAddress()) {
@@ -136,7 +136,7 @@ public final class Bridges {
                 for (Sysctl sysctl : sysctls(name, own ? addresses : List.of())) {
                     var _ = sysctl.set();
                 }
-                netlink.up(index);
+                netlink.setUp(index);
                 if (own && there.isPresent()) {
                     for (Subnet address : addresses) {
                         netlink.restorePrefixRoute(index, address);
@@ -156,22 +156,22 @@ public final class Bridges {
     }
 
     /** Creates a VLAN interface, such as {@code eth0.50}, unless an interface of that name exists. */
-    public void makeVlan(String name) throws IOException {
+    public void ensureVlan(String name) throws IOException {
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
                 if (netlink.link(name).isEmpty()) {
                     String parent =
                             parentOfVlan(name).orElseThrow(() -> new IOException("interface " + name + " not found"));
                     int at = netlink.require(parent).index();
-                    netlink.up(at);
+                    netlink.setUp(at);
                     netlink.addVlan(name, at, Integer.parseInt(name.substring(parent.length() + 1)));
                     int made = netlink.require(name).index();
-                    netlink.alias(made, mark);
-                    netlink.up(made);
+                    netlink.setAlias(made, mark);
+                    netlink.setUp(made);
                 }
                 return true;
             } catch (LinuxException e) {
-                throw e.number() == LinuxException.EOPNOTSUPP
+                throw e.errno() == LinuxException.EOPNOTSUPP
                         ? new IOException("the kernel has no VLAN support; install the 8021q module", e)
                         : e;
             }
@@ -189,7 +189,7 @@ public final class Bridges {
     }
 
     private void delete(String name, String kind) throws IOException {
-        hardwareOfBridges.remove(name);
+        bridgeMacs.remove(name);
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
                 Optional<Netlink.Link> there = netlink.link(name);
@@ -208,7 +208,7 @@ public final class Bridges {
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
                 for (Netlink.Link link : netlink.links()) {
-                    if (made(link) && !kept.contains(link.name())) {
+                    if (isOwned(link) && !kept.contains(link.name())) {
                         netlink.delete(link.index());
                     }
                 }
@@ -218,7 +218,7 @@ public final class Bridges {
     }
 
     /** Whether the engine created an interface. */
-    public boolean made(Netlink.Link link) {
+    public boolean isOwned(Netlink.Link link) {
         return link.alias().equals(mark);
     }
 
@@ -257,25 +257,25 @@ public final class Bridges {
     }
 
     /** Connects a container's namespace with a bridge. When it fails nothing is left. */
-    public void plug(NetworkNamespace container, Cable cable) throws IOException {
+    public void addVeth(NetworkNamespace container, VethPair veth) throws IOException {
         Path file = Objects.requireNonNull(container.path());
         host.run(() -> {
             int descriptor = LinuxFiles.open(file, LinuxFiles.O_RDONLY);
             try (Netlink netlink = Netlink.open()) {
-                netlink.addCable(
-                        cable.hostLink(),
-                        netlink.require(cable.bridge()).index(),
-                        cable.mtu(),
-                        cable.link(),
-                        bytes(cable.hardware()),
+                netlink.addVeth(
+                        veth.hostLink(),
+                        netlink.require(veth.bridge()).index(),
+                        veth.mtu(),
+                        veth.link(),
+                        bytes(veth.macAddress()),
                         descriptor);
-                int index = netlink.require(cable.hostLink()).index();
-                netlink.alias(index, mark);
+                int index = netlink.require(veth.hostLink()).index();
+                netlink.setAlias(index, mark);
                 // Where the kernel filters in bridges too, a container gets to its own published port over its own
                 // link.
-                netlink.port(index, true, cable.apart());
+                netlink.configureBridgePort(index, true, veth.isolated());
                 // The end in the host needs no address, nor any of its own making.
-                set("ipv6/conf/" + cable.hostLink() + "/disable_ipv6", "1");
+                set("ipv6/conf/" + veth.hostLink() + "/disable_ipv6", "1");
             } finally {
                 LinuxFiles.close(descriptor);
             }
@@ -283,11 +283,11 @@ public final class Bridges {
         });
         boolean done = false;
         try {
-            setUp(container, cable.link(), cable.addresses());
+            setUp(container, veth.link(), veth.addresses());
             done = true;
         } finally {
             if (!done) {
-                unplug(cable.hostLink());
+                deleteVeth(veth.hostLink());
             }
         }
     }
@@ -297,39 +297,38 @@ public final class Bridges {
      *
      * @param plug creates the pair again, with the container's routes
      */
-    public void reconcile(Differences differences, String where, Cable cable, Differences.Step plug)
+    public void reconcile(NetworkDiff differences, String where, VethPair veth, NetworkDiff.Step plug)
             throws IOException {
         differences.reconcile(
                 "veth of " + where,
                 () -> differences
                         .inventory(host)
-                        .comparePort(
-                                differences, where, cable.hostLink(), cable.bridge(), Differences.RESTART_CONTAINER),
+                        .comparePort(differences, where, veth.hostLink(), veth.bridge(), NetworkDiff.RESTART_CONTAINER),
                 () -> {
-                    if (hardwareOfBridges.containsKey(cable.bridge())
+                    if (bridgeMacs.containsKey(veth.bridge())
                             && differences
                                     .inventory(host)
-                                    .link(cable.bridge())
-                                    .filter(this::made)
+                                    .link(veth.bridge())
+                                    .filter(this::isOwned)
                                     .isEmpty()) {
-                        throw new IOException("bridge " + cable.bridge() + " is missing, or was not created by Skep");
+                        throw new IOException("bridge " + veth.bridge() + " is missing, or was not created by Skep");
                     }
-                    if (!reattach(cable)) {
+                    if (!reattach(veth)) {
                         plug.run();
                     }
                 });
     }
 
     /** Returns false if the veth pair is gone. */
-    private boolean reattach(Cable cable) throws IOException {
+    private boolean reattach(VethPair veth) throws IOException {
         return host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
-                Optional<Netlink.Link> end = netlink.link(cable.hostLink());
+                Optional<Netlink.Link> end = netlink.link(veth.hostLink());
                 if (end.isPresent()) {
                     int index = end.get().index();
-                    netlink.setMaster(index, netlink.require(cable.bridge()).index());
-                    netlink.port(index, true, cable.apart());
-                    netlink.up(index);
+                    netlink.setMaster(index, netlink.require(veth.bridge()).index());
+                    netlink.configureBridgePort(index, true, veth.isolated());
+                    netlink.setUp(index);
                 }
                 return end.isPresent();
             }
@@ -347,14 +346,14 @@ public final class Bridges {
                 for (Subnet address : addresses) {
                     netlink.addAddress(index, address);
                 }
-                netlink.up(index);
+                netlink.setUp(index);
             }
             return true;
         });
     }
 
     /** Deletes a veth pair, if it exists. */
-    public void unplug(String hostLink) throws IOException {
+    public void deleteVeth(String hostLink) throws IOException {
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
                 netlink.delete(hostLink);
@@ -386,7 +385,7 @@ public final class Bridges {
     }
 
     /** Enables IP forwarding. Returns whether it was disabled before. */
-    public boolean forward(boolean six) throws IOException {
+    public boolean enableForwarding(boolean six) throws IOException {
         return host.run(() -> {
             boolean changed = false;
             for (Sysctl sysctl : forwarding(six)) {
@@ -409,11 +408,11 @@ public final class Bridges {
         var _ = new Sysctl(name, value).set();
     }
 
-    private static byte[] bytes(String hardware) {
-        return HexFormat.ofDelimiter(":").parseHex(hardware);
+    private static byte[] bytes(String macAddress) {
+        return HexFormat.ofDelimiter(":").parseHex(macAddress);
     }
 
-    private byte[] hardware() {
+    private byte[] randomMac() {
         byte[] bytes = new byte[6];
         random.nextBytes(bytes);
         bytes[0] = LOCAL_UNICAST;

@@ -76,9 +76,9 @@ public final class Conntrack {
                 .attribute(ORIGINAL | NESTED, value(entry, ORIGINAL).orElseThrow());
         value(entry, ZONE).ifPresent(zone -> message.attribute(ZONE, zone));
         try {
-            netlink.change(message, "delete a conntrack entry");
+            netlink.execute(message, "delete a conntrack entry");
         } catch (LinuxException e) {
-            if (e.number() != LinuxException.ENOENT) {
+            if (e.errno() != LinuxException.ENOENT) {
                 throw e;
             }
         }

@@ -55,21 +55,21 @@ public final class Firewall {
      * @param protocol tcp, udp or sctp
      * @param address host address; the wildcard address for all addresses of its family
      */
-    public record Published(String protocol, InetAddress address, int port, InetAddress target, int targetPort) {}
+    public record PortMapping(String protocol, InetAddress address, int port, InetAddress target, int targetPort) {}
 
     /**
      * The desired state of the firewall.
      *
      * @param tunnels interfaces that need only be allowed in the host's firewall, like the bridges
      */
-    public record Rules(List<Bridge> bridges, List<Published> published, List<String> tunnels) {
+    public record Rules(List<Bridge> bridges, List<PortMapping> published, List<String> tunnels) {
         public Rules {
             bridges = List.copyOf(bridges);
             published = List.copyOf(published);
             tunnels = List.copyOf(tunnels);
         }
 
-        private List<String> letThrough() {
+        private List<String> allowedLinks() {
             return Stream.concat(bridges.stream().map(Bridge::name), tunnels.stream())
                     .toList();
         }
@@ -86,12 +86,12 @@ public final class Firewall {
 
     private final NetworkNamespace host;
     private final String table;
-    private final HostFirewall ofHost;
+    private final HostFirewall hostFirewall;
     private final Supplier<Rules> rules;
     private final ReentrantLock lock = new ReentrantLock();
-    private final AtomicLong asked = new AtomicLong();
+    private final AtomicLong requested = new AtomicLong();
     private long done;
-    private List<String> letThrough = List.of();
+    private List<String> allowedLinks = List.of();
 
     /** What the kernel should have: the rules of the last {@link #apply}, or null without a table. */
     private @Nullable Rules applied;
@@ -103,24 +103,24 @@ public final class Firewall {
     public Firewall(NetworkNamespace host, String table, Supplier<Rules> rules) {
         this.host = host;
         this.table = table;
-        this.ofHost = new HostFirewall(host, table);
+        this.hostFirewall = new HostFirewall(host, table);
         this.rules = rules;
     }
 
     /** Applies the current desired state. */
     public void apply() throws IOException {
-        long ticket = asked.incrementAndGet();
+        long ticket = requested.incrementAndGet();
         lock.lock();
         try {
             if (done >= ticket) {
                 return;
             }
-            long newest = asked.get();
+            long newest = requested.get();
             Rules wanted = rules.get();
             applied = wanted;
             var _ = run(text(table, wanted), "nft", "-f", "-");
-            if (!wanted.letThrough().equals(letThrough)) {
-                letThrough(wanted.letThrough());
+            if (!wanted.allowedLinks().equals(allowedLinks)) {
+                allowInHostFirewall(wanted.allowedLinks());
             }
             done = newest;
         } finally {
@@ -128,18 +128,18 @@ public final class Firewall {
         }
     }
 
-    private void letThrough(List<String> links) {
-        letThrough = links;
+    private void allowInHostFirewall(List<String> links) {
+        allowedLinks = links;
         try {
-            ofHost.letThrough(links);
+            hostFirewall.allow(links);
         } catch (IOException e) {
             LOG.warn("firewall: failed to update the container rules in the host firewall: {}", e.getMessage());
         }
     }
 
     /** Compares the table, and the rules in the host's own firewall, with what was applied last. */
-    public void compare(FilterComparison comparison) throws IOException {
-        Differences differences = comparison.differences();
+    public void compare(NftablesComparison comparison) throws IOException {
+        NetworkDiff differences = comparison.differences();
         if (!differences.includesRuleset()) {
             return;
         }
@@ -155,7 +155,7 @@ public final class Firewall {
                             "container bridges and published ports",
                             host,
                             "inet " + table,
-                            draft -> Programs.run(draft, text(table, wanted), "nft", "-f", "-")),
+                            draft -> NamespaceCommands.run(draft, text(table, wanted), "nft", "-f", "-")),
                     () -> {
                         var _ = run(text(table, wanted), "nft", "-f", "-");
                         Conntrack.deleteUntranslated(host, wanted::mayTranslate);
@@ -164,10 +164,10 @@ public final class Firewall {
                     "rules in the host's firewall",
                     () -> {
                         if (differences.includesRuleset()) {
-                            ofHost.compare(differences, wanted.letThrough());
+                            hostFirewall.compare(differences, wanted.allowedLinks());
                         }
                     },
-                    () -> ofHost.letThrough(wanted.letThrough()));
+                    () -> hostFirewall.allow(wanted.allowedLinks()));
         } finally {
             lock.unlock();
         }
@@ -179,7 +179,7 @@ public final class Firewall {
         try {
             applied = null;
             var _ = run("table inet " + table + "\ndelete table inet " + table + "\n", "nft", "-f", "-");
-            letThrough(List.of());
+            allowInHostFirewall(List.of());
         } finally {
             lock.unlock();
         }
@@ -187,7 +187,7 @@ public final class Firewall {
 
     /** Returns a warning with a fix if the host firewall blocks containers, or the empty string. */
     public String warning() {
-        return ofHost.warning();
+        return hostFirewall.warning();
     }
 
     static String text(String table, Rules rules) {
@@ -200,7 +200,7 @@ public final class Firewall {
             line(text, "iifname \"", bridge.name(), "\" ip daddr 127.0.0.0/8 drop");
         }
         text.append(" }\n chain published {\n");
-        for (Published each : rules.published()) {
+        for (PortMapping each : rules.published()) {
             boolean four = each.target().getAddress().length == 4;
             line(
                     text,
@@ -266,6 +266,6 @@ public final class Firewall {
     }
 
     private String run(String input, String... command) throws IOException {
-        return Programs.run(host, input, command);
+        return NamespaceCommands.run(host, input, command);
     }
 }

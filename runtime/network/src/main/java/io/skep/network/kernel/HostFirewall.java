@@ -47,7 +47,7 @@ final class HostFirewall {
      *
      * @throws IOException if iptables rejects the rules; the other firewalls are still updated
      */
-    void letThrough(List<String> links) throws IOException {
+    void allow(List<String> links) throws IOException {
         IOException failure = null;
         for (Change change : changes(links)) {
             try {
@@ -61,10 +61,10 @@ final class HostFirewall {
         }
     }
 
-    /** Reports the chains that {@link #letThrough} would change. */
-    void compare(Differences differences, List<String> links) {
+    /** Reports the chains that {@link #allow} would change. */
+    void compare(NetworkDiff differences, List<String> links) {
         for (Change change : changes(links)) {
-            differences.addOfRuleset(
+            differences.addRulesetDifference(
                     "host firewall",
                     "the rules that accept container traffic are missing or outdated in " + change.chain());
         }
@@ -243,6 +243,6 @@ final class HostFirewall {
     }
 
     private String run(String input, String... command) throws IOException {
-        return Programs.run(host, input, command);
+        return NamespaceCommands.run(host, input, command);
     }
 }

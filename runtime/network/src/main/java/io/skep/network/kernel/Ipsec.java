@@ -70,7 +70,7 @@ public final class Ipsec {
     private static final String TABLE = "skep_encrypted";
 
     /** Why a node has no encrypted networks. */
-    public static final String IMPOSSIBLE =
+    public static final String UNSUPPORTED =
             "the kernel of this node has no ESP support; install the esp4 and gcm modules";
 
     private final NetworkNamespace host;
@@ -90,18 +90,18 @@ public final class Ipsec {
      * @param port UDP port of VXLAN
      * @param keys the primary key first
      * @param peers data path addresses of the other hosts
-     * @param networks VNIs of the encrypted networks
+     * @param vnis VNIs of the encrypted networks
      */
-    public record Paths(InetAddress local, int port, List<Key> keys, Set<InetAddress> peers, Set<Integer> networks) {
-        public Paths {
+    public record Config(InetAddress local, int port, List<Key> keys, Set<InetAddress> peers, Set<Integer> vnis) {
+        public Config {
             keys = List.copyOf(keys);
             peers = Set.copyOf(peers);
-            networks = Set.copyOf(networks);
+            vnis = Set.copyOf(vnis);
         }
     }
 
     /** A security association: one direction between two hosts, with one key. */
-    record State(InetAddress from, InetAddress to, int number) {}
+    record SecurityAssociation(InetAddress from, InetAddress to, int spi) {}
 
     /**
      * An outbound XFRM policy.
@@ -109,7 +109,7 @@ public final class Ipsec {
      * @param from the wildcard address, as is {@code to}, for the fallback policy that selects by source port
      */
     private record Policy(InetAddress from, InetAddress to, int port) {
-        static Policy bySourcePorts(Paths paths) {
+        static Policy bySourcePorts(Config paths) {
             InetAddress any = Netlink.address(new byte[paths.local().getAddress().length]);
             return new Policy(any, any, paths.port());
         }
@@ -127,7 +127,7 @@ public final class Ipsec {
     }
 
     /** Returns the keys as engines use them: they send with the middle one, which every node has already and still. */
-    public static List<Key> inOrder(List<Key> keys) {
+    public static List<Key> primaryFirst(List<Key> keys) {
         List<Key> sorted = new ArrayList<>(keys);
         sorted.sort(Comparator.comparingInt(Key::tag));
         if (sorted.size() > 1) {
@@ -137,14 +137,15 @@ public final class Ipsec {
     }
 
     /** Returns whether the kernel encrypts packets, by having it try. */
-    public static boolean isPossible(NetworkNamespace host) {
+    public static boolean isSupported(NetworkNamespace host) {
         // Of a network for examples, so it is nobody's.
-        State probe = new State(Subnet.address("192.0.2.1"), Subnet.address("192.0.2.2"), MARK);
+        SecurityAssociation probe =
+                new SecurityAssociation(Subnet.address("192.0.2.1"), Subnet.address("192.0.2.2"), MARK);
         try {
             return host.run(() -> {
-                try (Netlink netlink = Netlink.openForTransformations()) {
-                    netlink.change(add(probe, new Key(ByteString.copyFrom(new byte[16]), 0)), "add IPsec state");
-                    netlink.change(delete(probe), "delete IPsec state");
+                try (Netlink netlink = Netlink.openForXfrm()) {
+                    netlink.execute(add(probe, new Key(ByteString.copyFrom(new byte[16]), 0)), "add IPsec state");
+                    netlink.execute(delete(probe), "delete IPsec state");
                     return true;
                 }
             });
@@ -158,46 +159,46 @@ public final class Ipsec {
      *
      * @param only whether to delete all other states and policies of engines
      */
-    public void apply(Paths wanted, boolean only) throws IOException {
+    public void apply(Config wanted, boolean only) throws IOException {
         host.run(() -> {
-            try (Netlink netlink = Netlink.openForTransformations()) {
-                Set<State> before = states(netlink);
-                Set<State> now = new HashSet<>();
+            try (Netlink netlink = Netlink.openForXfrm()) {
+                Set<SecurityAssociation> before = states(netlink);
+                Set<SecurityAssociation> now = new HashSet<>();
                 Set<Policy> others = policies(netlink);
                 Policy general = Policy.bySourcePorts(wanted);
-                if (!wanted.networks().isEmpty() && !others.remove(general)) {
-                    netlink.change(requireEncryption(general), "add the IPsec policy that requires encryption");
+                if (!wanted.vnis().isEmpty() && !others.remove(general)) {
+                    netlink.execute(requireEncryption(general), "add the IPsec policy that requires encryption");
                 }
                 for (InetAddress peer : wanted.peers()) {
                     for (Key key : wanted.keys()) {
                         put(netlink, state(peer, wanted.local(), key), key, before, now);
                     }
                     Key own = wanted.keys().getFirst();
-                    State out = state(wanted.local(), peer, own);
+                    SecurityAssociation out = state(wanted.local(), peer, own);
                     put(netlink, out, own, before, now);
-                    netlink.change(policy(out, wanted.port()), "add IPsec policy for " + Subnet.text(peer));
+                    netlink.execute(policy(out, wanted.port()), "add IPsec policy for " + Subnet.text(peer));
                     others.remove(new Policy(wanted.local(), peer, wanted.port()));
                 }
                 if (!only) {
                     return true;
                 }
                 for (Policy each : others) {
-                    forget(netlink, each.deletion());
+                    deleteIfPresent(netlink, each.deletion());
                 }
                 before.removeAll(now);
-                for (State each : before) {
-                    forget(netlink, delete(each));
+                for (SecurityAssociation each : before) {
+                    deleteIfPresent(netlink, delete(each));
                 }
             }
             return true;
         });
-        var _ = Programs.run(host, rules(wanted), "nft", "-f", "-");
+        var _ = NamespaceCommands.run(host, rules(wanted), "nft", "-f", "-");
     }
 
     /** Compares the kernel's state with what {@link #apply} made it, and restores it. */
-    public void compare(FilterComparison comparison, Paths wanted) throws IOException {
+    public void compare(NftablesComparison comparison, Config wanted) throws IOException {
         String where = "encrypted networks";
-        Differences differences = comparison.differences();
+        NetworkDiff differences = comparison.differences();
         differences.reconcile(
                 "IPsec configuration",
                 () -> {
@@ -205,18 +206,18 @@ public final class Ipsec {
                             where,
                             host,
                             family(wanted) + " " + TABLE,
-                            draft -> Programs.run(draft, rules(wanted), "nft", "-f", "-"));
+                            draft -> NamespaceCommands.run(draft, rules(wanted), "nft", "-f", "-"));
                     for (String each : host.run(() -> missing(wanted))) {
-                        differences.add(where, each, Differences.RESTART_ENGINE);
+                        differences.add(where, each, NetworkDiff.RESTART_ENGINE);
                     }
                 },
                 () -> apply(wanted, false));
     }
 
-    private static List<String> missing(Paths wanted) throws IOException {
-        try (Netlink netlink = Netlink.openForTransformations()) {
+    private static List<String> missing(Config wanted) throws IOException {
+        try (Netlink netlink = Netlink.openForXfrm()) {
             Set<Policy> policies = policies(netlink);
-            Set<State> states = states(netlink);
+            Set<SecurityAssociation> states = states(netlink);
             InetAddress local = wanted.local();
             List<String> missing = new ArrayList<>();
             if (!policies.contains(Policy.bySourcePorts(wanted))) {
@@ -233,44 +234,49 @@ public final class Ipsec {
         }
     }
 
-    private static String family(Paths wanted) {
+    private static String family(Config wanted) {
         return wanted.local().getAddress().length == 4 ? "ip" : "ip6";
     }
 
-    private static void put(Netlink netlink, State state, Key key, Set<State> before, Set<State> now)
+    private static void put(
+            Netlink netlink,
+            SecurityAssociation state,
+            Key key,
+            Set<SecurityAssociation> before,
+            Set<SecurityAssociation> now)
             throws IOException {
         now.add(state);
         if (before.contains(state)) {
             return;
         }
         try {
-            netlink.change(
+            netlink.execute(
                     add(state, key),
                     "add IPsec state from " + Subnet.text(state.from()) + " to " + Subnet.text(state.to()));
         } catch (LinuxException e) {
             // An engine beside this one has it; with the same number it has the same key.
-            if (e.number() != LinuxException.EEXIST) {
+            if (e.errno() != LinuxException.EEXIST) {
                 throw e;
             }
         }
     }
 
-    private static void forget(Netlink netlink, NetlinkMessage message) throws IOException {
+    private static void deleteIfPresent(Netlink netlink, NetlinkMessage message) throws IOException {
         try {
-            netlink.change(message, "delete IPsec state or policy");
+            netlink.execute(message, "delete IPsec state or policy");
         } catch (LinuxException e) {
-            if (e.number() != LinuxException.ESRCH && e.number() != LinuxException.ENOENT) {
+            if (e.errno() != LinuxException.ESRCH && e.errno() != LinuxException.ENOENT) {
                 throw e;
             }
         }
     }
 
-    static State state(InetAddress from, InetAddress to, Key key) {
-        return new State(from, to, number(from, to, key.tag()));
+    static SecurityAssociation state(InetAddress from, InetAddress to, Key key) {
+        return new SecurityAssociation(from, to, spi(from, to, key.tag()));
     }
 
     /** Returns the number that packets carry (SPI), which both ends work out for themselves. */
-    static int number(InetAddress from, InetAddress to, int tag) {
+    static int spi(InetAddress from, InetAddress to, int tag) {
         ByteBuffer hashed = ByteBuffer.allocate(2 * ADDRESS_BYTES + 4)
                 .put(mapped(from))
                 .putInt(tag)
@@ -334,10 +340,10 @@ public final class Ipsec {
     }
 
     /** Builds the request that adds a security association (struct xfrm_usersa_info). */
-    static NetlinkMessage add(State state, Key key) {
+    static NetlinkMessage add(SecurityAssociation state, Key key) {
         ByteBuffer body = body(STATE_BYTES);
         address(body, SELECTOR_BYTES, state.to());
-        bigEndian(body, SELECTOR_BYTES + 16, state.number());
+        bigEndian(body, SELECTOR_BYTES + 16, state.spi());
         body.put(SELECTOR_BYTES + 20, (byte) ESP);
         address(body, SELECTOR_BYTES + 24, state.from());
         unlimited(body, SELECTOR_BYTES + 40);
@@ -348,14 +354,14 @@ public final class Ipsec {
         cipher.putInt(CIPHER_NAME_BYTES, 8 * (key.bytes().size() + 4));
         cipher.putInt(CIPHER_NAME_BYTES + 4, CHECK_BITS);
         cipher.put(CIPHER_NAME_BYTES + 8, key.bytes().toByteArray());
-        bigEndian(cipher, CIPHER_NAME_BYTES + 8 + key.bytes().size(), state.number());
+        bigEndian(cipher, CIPHER_NAME_BYTES + 8 + key.bytes().size(), state.spi());
         return message(NEW_STATE, body).attribute(ATTRIBUTE_CIPHER, bytes(cipher));
     }
 
-    static NetlinkMessage delete(State state) {
+    static NetlinkMessage delete(SecurityAssociation state) {
         ByteBuffer body = body(24);
         address(body, 0, state.to());
-        bigEndian(body, 16, state.number());
+        bigEndian(body, 16, state.spi());
         body.putShort(20, family(state.to()));
         body.put(22, (byte) ESP);
         return message(DELETE_STATE, body);
@@ -389,7 +395,7 @@ public final class Ipsec {
         body.putInt(152, 1);
         body.put(160, (byte) OUT);
         return message(PUT_POLICY, body)
-                .attribute(ATTRIBUTE_TEMPLATE, template(new State(policy.from(), policy.to(), 0)));
+                .attribute(ATTRIBUTE_TEMPLATE, template(new SecurityAssociation(policy.from(), policy.to(), 0)));
     }
 
     private static byte[] mark() {
@@ -397,7 +403,7 @@ public final class Ipsec {
     }
 
     /** Has marked packets encrypted by a state (struct xfrm_userpolicy_info and xfrm_user_tmpl). */
-    static NetlinkMessage policy(State state, int port) {
+    static NetlinkMessage policy(SecurityAssociation state, int port) {
         ByteBuffer body = selected(body(168), state.from(), state.to(), port);
         unlimited(body, SELECTOR_BYTES);
         body.put(160, (byte) OUT);
@@ -406,10 +412,10 @@ public final class Ipsec {
                 .attribute(ATTRIBUTE_MARK, mark());
     }
 
-    private static byte[] template(State state) {
+    private static byte[] template(SecurityAssociation state) {
         ByteBuffer template = body(64);
         address(template, 0, state.to());
-        bigEndian(template, 16, state.number());
+        bigEndian(template, 16, state.spi());
         template.put(20, (byte) ESP);
         template.putShort(24, family(state.to()));
         address(template, 28, state.from());
@@ -437,15 +443,15 @@ public final class Ipsec {
         return Netlink.address(family == Netlink.family(new byte[4]) ? Arrays.copyOf(bytes, 4) : bytes);
     }
 
-    private static Set<State> states(Netlink netlink) throws IOException {
-        Set<State> states = new HashSet<>();
+    private static Set<SecurityAssociation> states(Netlink netlink) throws IOException {
+        Set<SecurityAssociation> states = new HashSet<>();
         NetlinkMessage all = new NetlinkMessage(GET_STATES, Netlink.REQUEST | Netlink.DUMP);
         for (ByteBuffer each : netlink.dump(all, NEW_STATE)) {
             int start = each.position();
             if (each.getInt(start + STATE_OWNER) == MARK) {
                 int family = each.getShort(start + STATE_FAMILY);
                 int number = each.duplicate().getInt(start + SELECTOR_BYTES + 16);
-                states.add(new State(
+                states.add(new SecurityAssociation(
                         address(each, SELECTOR_BYTES + 24, family), address(each, SELECTOR_BYTES, family), number));
             }
         }
@@ -472,17 +478,17 @@ public final class Ipsec {
     // ---- packets
 
     /** Returns the rules that have packets encrypted, and drop those that leave or come in the clear. */
-    static String rules(Paths wanted) {
+    static String rules(Config wanted) {
         String family = family(wanted);
         String begin = "table %s %s\ndelete table %s %s\n".formatted(family, TABLE, family, TABLE);
-        if (wanted.networks().isEmpty()) {
+        if (wanted.vnis().isEmpty()) {
             return begin;
         }
         // Behind the headers of UDP, eight bytes, and half of that of VXLAN.
         String packets = "udp dport %d @th,96,24 { %s }"
                 .formatted(
                         wanted.port(),
-                        new TreeSet<>(wanted.networks())
+                        new TreeSet<>(wanted.vnis())
                                 .stream().map(String::valueOf).collect(Collectors.joining(", ")));
         // The routing mesh of an encrypted ingress network is known by these alone.
         String bySourcePorts =

@@ -27,7 +27,7 @@ public final class Netlink implements AutoCloseable {
     private static final int HEADER_BYTES = 16;
 
     /** A flag of messages that are followed by others. */
-    private static final int MANY = 2;
+    private static final int MULTIPART = 2;
 
     private static final int RECEIVE_BYTES = 1 << 16;
     private static final int NAME_BYTES_MAX = 15;
@@ -68,7 +68,7 @@ public final class Netlink implements AutoCloseable {
     static final int LINK_PARENT = 5;
     private static final int VLAN_ID = 1;
     private static final int VETH_PEER = 1;
-    private static final int PORT_BACK = 4;
+    private static final int PORT_HAIRPIN = 4;
     private static final int PORT_ISOLATED = 33;
     static final int IFF_UP = 1;
 
@@ -94,7 +94,7 @@ public final class Netlink implements AutoCloseable {
 
     // Netlink protocols.
     static final int ROUTE = 0;
-    static final int TRANSFORMATIONS = 6;
+    static final int XFRM = 6;
     static final int NETFILTER = 12;
 
     static final int NEW_GENERATION = 10 << 8 | 15;
@@ -107,7 +107,7 @@ public final class Netlink implements AutoCloseable {
      * @param master index of the bridge that it is a port of, or 0
      */
     public record Link(
-            int index, String name, String kind, String alias, int master, int mtu, boolean up, String hardware) {}
+            int index, String name, String kind, String alias, int master, int mtu, boolean up, String macAddress) {}
 
     private final int descriptor;
     private int sequence;
@@ -123,8 +123,8 @@ public final class Netlink implements AutoCloseable {
     }
 
     /** Opens an XFRM socket, for IPsec. */
-    static Netlink openForTransformations() throws IOException {
-        return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, TRANSFORMATIONS));
+    static Netlink openForXfrm() throws IOException {
+        return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, XFRM));
     }
 
     static Netlink openForNetfilter() throws IOException {
@@ -147,7 +147,7 @@ public final class Netlink implements AutoCloseable {
         try {
             return Optional.of(link(request(message, NEW_LINK).getFirst()));
         } catch (LinuxException e) {
-            if (e.number() == LinuxException.ENODEV) {
+            if (e.errno() == LinuxException.ENODEV) {
                 return Optional.empty();
             }
             throw e;
@@ -193,34 +193,34 @@ public final class Netlink implements AutoCloseable {
     public void addBridge(String name, byte[] hardware, int mtu) throws IOException {
         NetlinkMessage message = new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE | CREATE | EXCLUSIVE)
                 .link(0, 0, 0, 0)
-                .attribute(LINK_NAME, checked(name))
+                .attribute(LINK_NAME, validLinkName(name))
                 .attribute(LINK_ADDRESS, hardware);
         if (mtu > 0) {
             message.attribute(LINK_MTU, mtu);
         }
         int info = message.begin(LINK_INFO);
         message.attribute(INFO_KIND, "bridge").end(info);
-        change(message, "create bridge " + name);
+        execute(message, "create bridge " + name);
     }
 
     /** Creates a VLAN interface, initially down. */
     void addVlan(String name, int parent, int vlan) throws IOException {
-        change(vlan(name, parent, vlan), "create VLAN interface " + name);
+        execute(vlan(name, parent, vlan), "create VLAN interface " + name);
     }
 
     static NetlinkMessage vlan(String name, int parent, int vlan) throws LinuxException {
         NetlinkMessage message = new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE | CREATE | EXCLUSIVE)
                 .link(0, 0, 0, 0)
-                .attribute(LINK_NAME, checked(name))
+                .attribute(LINK_NAME, validLinkName(name))
                 .attribute(LINK_PARENT, parent);
         int info = message.begin(LINK_INFO);
         message.attribute(INFO_KIND, "vlan");
         int data = message.begin(INFO_DATA);
-        return message.attribute(VLAN_ID, ofHost(vlan)).end(data).end(info);
+        return message.attribute(VLAN_ID, nativeShort(vlan)).end(data).end(info);
     }
 
     /** Returns a number of 16 bits as this machine has it. */
-    static byte[] ofHost(int number) {
+    static byte[] nativeShort(int number) {
         return ByteBuffer.allocate(Short.BYTES)
                 .order(ByteOrder.nativeOrder())
                 .putShort((short) number)
@@ -232,11 +232,11 @@ public final class Netlink implements AutoCloseable {
      *
      * @param mtu 0 for the default
      */
-    void addCable(String name, int bridge, int mtu, String peer, byte[] peerHardware, int peerNamespace)
+    void addVeth(String name, int bridge, int mtu, String peer, byte[] peerHardware, int peerNamespace)
             throws IOException {
         NetlinkMessage message = new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE | CREATE | EXCLUSIVE)
                 .link(0, 0, IFF_UP, IFF_UP)
-                .attribute(LINK_NAME, checked(name))
+                .attribute(LINK_NAME, validLinkName(name))
                 .attribute(LINK_MASTER, bridge);
         if (mtu > 0) {
             message.attribute(LINK_MTU, mtu);
@@ -246,25 +246,25 @@ public final class Netlink implements AutoCloseable {
         int data = message.begin(INFO_DATA);
         int inner = message.begin(VETH_PEER);
         message.link(0, 0, 0, 0)
-                .attribute(LINK_NAME, checked(peer))
+                .attribute(LINK_NAME, validLinkName(peer))
                 .attribute(LINK_ADDRESS, peerHardware)
                 .attribute(LINK_NAMESPACE, peerNamespace);
         if (mtu > 0) {
             message.attribute(LINK_MTU, mtu);
         }
         message.end(inner).end(data).end(info);
-        change(message, "create veth pair " + name);
+        execute(message, "create veth pair " + name);
     }
 
-    public void up(int index) throws IOException {
-        change(
+    public void setUp(int index) throws IOException {
+        execute(
                 new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE).link(0, index, IFF_UP, IFF_UP),
                 "bring up interface " + index);
     }
 
     /** Attaches an interface to a bridge. */
     void setMaster(int index, int bridge) throws IOException {
-        change(
+        execute(
                 new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE)
                         .link(0, index, 0, 0)
                         .attribute(LINK_MASTER, bridge),
@@ -287,8 +287,8 @@ public final class Netlink implements AutoCloseable {
     }
 
     /** Sets the alias of an interface. */
-    public void alias(int index, String alias) throws IOException {
-        change(
+    public void setAlias(int index, String alias) throws IOException {
+        execute(
                 new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE)
                         .link(0, index, 0, 0)
                         .attribute(LINK_ALIAS, alias.getBytes(StandardCharsets.UTF_8)),
@@ -298,26 +298,26 @@ public final class Netlink implements AutoCloseable {
     /**
      * Configures a bridge port.
      *
-     * @param back whether hairpin mode is enabled
-     * @param apart whether it is isolated from other isolated ports
+     * @param hairpin whether hairpin mode is enabled
+     * @param isolated whether it is isolated from other isolated ports
      */
-    void port(int index, boolean back, boolean apart) throws IOException {
+    void configureBridgePort(int index, boolean hairpin, boolean isolated) throws IOException {
         NetlinkMessage message = new NetlinkMessage(SET_LINK, REQUEST | ACKNOWLEDGE).link(AF_BRIDGE, index, 0, 0);
         int info = message.begin(LINK_PROTOCOL_INFO);
-        message.attribute(PORT_BACK, new byte[] {(byte) (back ? 1 : 0)})
-                .attribute(PORT_ISOLATED, new byte[] {(byte) (apart ? 1 : 0)})
+        message.attribute(PORT_HAIRPIN, new byte[] {(byte) (hairpin ? 1 : 0)})
+                .attribute(PORT_ISOLATED, new byte[] {(byte) (isolated ? 1 : 0)})
                 .end(info);
-        change(message, "configure interface " + index + " as a bridge port");
+        execute(message, "configure interface " + index + " as a bridge port");
     }
 
     /** Deletes an interface, and its veth peer, if it exists. */
     public void delete(int index) throws IOException {
         try {
-            change(
+            execute(
                     new NetlinkMessage(DELETE_LINK, REQUEST | ACKNOWLEDGE).link(0, index, 0, 0),
                     "delete interface " + index);
         } catch (LinuxException e) {
-            if (e.number() != LinuxException.ENODEV) {
+            if (e.errno() != LinuxException.ENODEV) {
                 throw e;
             }
         }
@@ -331,7 +331,7 @@ public final class Netlink implements AutoCloseable {
         }
     }
 
-    static String checked(String name) throws LinuxException {
+    static String validLinkName(String name) throws LinuxException {
         if (name.isEmpty() || name.getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX) {
             throw new LinuxException(
                     "invalid interface name \"" + name + "\" (expected 1 to " + NAME_BYTES_MAX + " bytes)",
@@ -363,7 +363,7 @@ public final class Netlink implements AutoCloseable {
                 .bytes(family(bytes), address.length(), 0, 0)
                 .number(index)
                 .attribute(ADDRESS_LOCAL, bytes);
-        change(message, "delete address " + address + " from interface " + index);
+        execute(message, "delete address " + address + " from interface " + index);
     }
 
     /** Returns the addresses of a link, each with its prefix. */
@@ -432,7 +432,7 @@ public final class Netlink implements AutoCloseable {
 
     /** Adds the default route of a family. */
     void addDefaultRoute(InetAddress gateway, int link) throws IOException {
-        change(
+        execute(
                 defaultRoute(NEW_ROUTE, CREATE | EXCLUSIVE, gateway, link),
                 "add default route via " + Subnet.text(gateway));
     }
@@ -440,9 +440,9 @@ public final class Netlink implements AutoCloseable {
     /** Deletes the default route via a gateway, if it exists. */
     void deleteDefaultRoute(InetAddress gateway, int link) throws IOException {
         try {
-            change(defaultRoute(DELETE_ROUTE, 0, gateway, link), "delete default route via " + Subnet.text(gateway));
+            execute(defaultRoute(DELETE_ROUTE, 0, gateway, link), "delete default route via " + Subnet.text(gateway));
         } catch (LinuxException e) {
-            if (e.number() != LinuxException.ESRCH) {
+            if (e.errno() != LinuxException.ESRCH) {
                 throw e;
             }
         }
@@ -523,20 +523,20 @@ public final class Netlink implements AutoCloseable {
         return attributes;
     }
 
-    void change(NetlinkMessage message, String what) throws IOException {
+    void execute(NetlinkMessage message, String operation) throws IOException {
         try {
             var _ = request(message, -1);
         } catch (LinuxException e) {
-            throw new LinuxException("failed to " + what, e.number());
+            throw new LinuxException("failed to " + operation, e.errno());
         }
     }
 
     /** Creates something that may exist already. */
-    private void create(NetlinkMessage message, String what) throws IOException {
+    private void create(NetlinkMessage message, String operation) throws IOException {
         try {
-            change(message, what);
+            execute(message, operation);
         } catch (LinuxException e) {
-            if (e.number() != LinuxException.EEXIST) {
+            if (e.errno() != LinuxException.EEXIST) {
                 throw e;
             }
         }
@@ -558,7 +558,7 @@ public final class Netlink implements AutoCloseable {
             ByteBuffer received = ByteBuffer.wrap(LinuxSockets.receive(descriptor, RECEIVE_BYTES))
                     .order(ByteOrder.nativeOrder());
             boolean many = false;
-            for (Answer answer : answers(received)) {
+            for (Response answer : responses(received)) {
                 if (answer.sequence != current) {
                     continue;
                 }
@@ -575,7 +575,7 @@ public final class Netlink implements AutoCloseable {
                 if (answer.type == type) {
                     answers.add(answer.body);
                 }
-                many |= (answer.flags & MANY) != 0;
+                many |= (answer.flags & MULTIPART) != 0;
             }
             if (!many && !answers.isEmpty()) {
                 return answers;
@@ -588,11 +588,11 @@ public final class Netlink implements AutoCloseable {
      *
      * @param sender for a notification, the port id of the socket that made the change, usually its process id
      */
-    record Answer(int type, int flags, int sequence, int sender, ByteBuffer body) {}
+    record Response(int type, int flags, int sequence, int sender, ByteBuffer body) {}
 
     /** Splits a received buffer into messages; a truncated one is skipped. */
-    static List<Answer> answers(ByteBuffer received) {
-        List<Answer> answers = new ArrayList<>();
+    static List<Response> responses(ByteBuffer received) {
+        List<Response> answers = new ArrayList<>();
         while (received.remaining() >= HEADER_BYTES) {
             int start = received.position();
             int length = received.getInt();
@@ -605,7 +605,7 @@ public final class Netlink implements AutoCloseable {
             int sender = received.getInt();
             ByteBuffer body =
                     received.duplicate().order(ByteOrder.nativeOrder()).limit(start + length);
-            answers.add(new Answer(type, flags, sequence, sender, body));
+            answers.add(new Response(type, flags, sequence, sender, body));
             received.position(Math.min(received.limit(), (start + length + 3) & ~3));
         }
         return answers;

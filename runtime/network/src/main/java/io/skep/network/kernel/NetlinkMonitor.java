@@ -43,7 +43,7 @@ public final class NetlinkMonitor implements AutoCloseable {
     private static final int NEW_ELEMENT = 10 << 8 | 12;
     private static final int DELETE_ELEMENT = 10 << 8 | 14;
 
-    private record Subscription(int socket, Predicate<Netlink.Answer> matters, Runnable changed) {}
+    private record Subscription(int socket, Predicate<Netlink.Response> matters, Runnable changed) {}
 
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final List<Integer> descriptors = new ArrayList<>();
@@ -79,23 +79,23 @@ public final class NetlinkMonitor implements AutoCloseable {
             int socket = monitor.subscribe(Netlink.ROUTE, groups, NetlinkMonitor::mayDamageLinks, changed);
             LinuxSockets.listenToAllNamespaces(socket);
             monitor.subscribeIfSupported(Netlink.NETFILTER, NFTABLES, NetlinkMonitor::mayDamageRules, rulesetChanged);
-            monitor.subscribeIfSupported(Netlink.TRANSFORMATIONS, IPSEC, each -> Ipsec.isRemoval(each.type()), changed);
+            monitor.subscribeIfSupported(Netlink.XFRM, IPSEC, each -> Ipsec.isRemoval(each.type()), changed);
             return socket;
         });
     }
 
-    private static boolean mayDamageLinks(Netlink.Answer message) {
+    private static boolean mayDamageLinks(Netlink.Response message) {
         return switch (message.type()) {
-            case Netlink.NEW_ADDRESS, Netlink.NEW_ROUTE, Tunnels.NEW_NEIGHBOUR -> false;
+            case Netlink.NEW_ADDRESS, Netlink.NEW_ROUTE, VxlanLinks.NEW_NEIGHBOUR -> false;
             // Skep's entries are permanent; the kernel marks one as failed before it deletes it.
-            case Tunnels.DELETE_NEIGHBOUR ->
-                (message.body().getShort(message.body().position() + 8) & (Tunnels.PERMANENT | NUD_FAILED)) != 0;
+            case VxlanLinks.DELETE_NEIGHBOUR ->
+                (message.body().getShort(message.body().position() + 8) & (VxlanLinks.PERMANENT | NUD_FAILED)) != 0;
             default -> true;
         };
     }
 
-    private static boolean mayDamageRules(Netlink.Answer message) {
-        if (message.type() == Netlink.NEW_GENERATION || Programs.isOwnChild(message.sender())) {
+    private static boolean mayDamageRules(Netlink.Response message) {
+        if (message.type() == Netlink.NEW_GENERATION || NamespaceCommands.isOwnChild(message.sender())) {
             return false;
         }
         if (message.type() != NEW_ELEMENT && message.type() != DELETE_ELEMENT) {
@@ -128,7 +128,7 @@ public final class NetlinkMonitor implements AutoCloseable {
         return descriptor;
     }
 
-    private int subscribe(int protocol, int groups, Predicate<Netlink.Answer> matters, Runnable changed)
+    private int subscribe(int protocol, int groups, Predicate<Netlink.Response> matters, Runnable changed)
             throws LinuxException {
         int socket = opened(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, protocol));
         LinuxSockets.subscribe(socket, groups, QUEUE_BYTES);
@@ -137,13 +137,13 @@ public final class NetlinkMonitor implements AutoCloseable {
         return socket;
     }
 
-    private void subscribeIfSupported(int protocol, int groups, Predicate<Netlink.Answer> matters, Runnable changed)
+    private void subscribeIfSupported(int protocol, int groups, Predicate<Netlink.Response> matters, Runnable changed)
             throws LinuxException {
         try {
             var _ = subscribe(protocol, groups, matters, changed);
         } catch (LinuxException e) {
             // Without this part of the kernel, Skep has no state in it.
-            if (e.number() != LinuxException.EPROTONOSUPPORT) {
+            if (e.errno() != LinuxException.EPROTONOSUPPORT) {
                 throw e;
             }
         }
@@ -178,10 +178,10 @@ public final class NetlinkMonitor implements AutoCloseable {
         try {
             Optional<byte[]> received = LinuxSockets.receiveNow(subscription.socket(), RECEIVE_BYTES);
             return received.isPresent()
-                    && Netlink.answers(ByteBuffer.wrap(received.get()).order(ByteOrder.nativeOrder())).stream()
+                    && Netlink.responses(ByteBuffer.wrap(received.get()).order(ByteOrder.nativeOrder())).stream()
                             .anyMatch(subscription.matters());
         } catch (LinuxException e) {
-            if (e.number() == LinuxException.ENOBUFS) {
+            if (e.errno() == LinuxException.ENOBUFS) {
                 return true;
             }
             throw e;

@@ -51,7 +51,7 @@ public final class NetworkNamespace {
                 LinuxProcesses.unshareNetwork();
                 LinuxFiles.mount(OF_THREAD.toString(), path, "", LinuxFiles.MS_BIND, "");
                 try (Netlink netlink = Netlink.open()) {
-                    netlink.up(netlink.require("lo").index());
+                    netlink.setUp(netlink.require("lo").index());
                 }
                 return true;
             });
@@ -65,7 +65,7 @@ public final class NetworkNamespace {
     }
 
     /** Whether a namespace is mounted on a file. */
-    public static boolean isAt(Path path) {
+    public static boolean existsAt(Path path) {
         try {
             // All files of namespaces are on one device.
             return Files.getAttribute(path, "unix:dev").equals(Files.getAttribute(OF_PROCESS, "unix:dev"));

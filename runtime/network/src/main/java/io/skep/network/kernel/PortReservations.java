@@ -21,12 +21,12 @@ import java.util.Optional;
  */
 public final class PortReservations {
     private static final Path EPHEMERAL = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
-    private static final int NAMES_PORT = 53;
+    private static final int DNS_PORT = 53;
     private static final int EPHEMERAL_FIRST = 49153;
     private static final int EPHEMERAL_LAST = 65535;
 
     private final NetworkNamespace host;
-    private final List<Held> held = new ArrayList<>();
+    private final List<Reservation> reservations = new ArrayList<>();
     private int next;
 
     public PortReservations(NetworkNamespace host) {
@@ -37,13 +37,13 @@ public final class PortReservations {
      * A port that is reserved until it is closed. Connections are refused until it is forwarded: an earlier connection
      * would hang, because the kernel decides on NAT at the first packet.
      */
-    public final class Held implements Closeable {
+    public final class Reservation implements Closeable {
         private final String protocol;
         private final InetSocketAddress address;
         private int descriptor;
         private boolean listens;
 
-        private Held(String protocol, InetSocketAddress address, int descriptor) {
+        private Reservation(String protocol, InetSocketAddress address, int descriptor) {
             this.protocol = protocol;
             this.address = address;
             this.descriptor = descriptor;
@@ -59,7 +59,7 @@ public final class PortReservations {
 
         /** Called once the port is forwarded, so that tools such as ss show it as listening. */
         public void listen() throws IOException {
-            synchronized (held) {
+            synchronized (reservations) {
                 if (!listens && descriptor >= 0 && !protocol.equals("udp")) {
                     LinuxSockets.listen(descriptor);
                     listens = true;
@@ -68,8 +68,8 @@ public final class PortReservations {
         }
 
         /** Transfers ownership of the socket to the caller. */
-        public int giveSocket() throws IOException {
-            synchronized (held) {
+        public int transferSocket() throws IOException {
+            synchronized (reservations) {
                 listen();
                 int given = descriptor;
                 descriptor = -1;
@@ -79,8 +79,8 @@ public final class PortReservations {
 
         @Override
         public void close() throws IOException {
-            synchronized (held) {
-                held.remove(this);
+            synchronized (reservations) {
+                reservations.remove(this);
                 if (descriptor >= 0) {
                     int closing = descriptor;
                     descriptor = -1;
@@ -91,10 +91,10 @@ public final class PortReservations {
     }
 
     /** The port is already in use. */
-    public static final class PortTakenException extends IOException {
+    public static final class PortInUseException extends IOException {
         private final boolean byEngine;
 
-        private PortTakenException(String message, boolean byEngine) {
+        private PortInUseException(String message, boolean byEngine) {
             super(message);
             this.byEngine = byEngine;
         }
@@ -120,7 +120,7 @@ public final class PortReservations {
     }
 
     private static boolean isUnknown(LinuxException e) {
-        return e.number() == LinuxException.EPROTONOSUPPORT || e.number() == LinuxException.ESOCKTNOSUPPORT;
+        return e.errno() == LinuxException.EPROTONOSUPPORT || e.errno() == LinuxException.ESOCKTNOSUPPORT;
     }
 
     /**
@@ -128,13 +128,14 @@ public final class PortReservations {
      *
      * @param first 0 for any that is free
      */
-    public List<Held> hold(String protocol, List<InetAddress> addresses, int first, int last) throws IOException {
+    public List<Reservation> reserve(String protocol, List<InetAddress> addresses, int first, int last)
+            throws IOException {
         if (first != 0) {
-            PortTakenException failure = null;
+            PortInUseException failure = null;
             for (int port = first; port <= last; port++) {
                 try {
-                    return holdAll(protocol, addresses, port);
-                } catch (PortTakenException e) {
+                    return reserveAll(protocol, addresses, port);
+                } catch (PortInUseException e) {
                     failure = failure == null ? e : failure;
                 }
             }
@@ -143,28 +144,28 @@ public final class PortReservations {
             }
             throw failure.byEngine()
                     ? failure
-                    : new PortTakenException(failure.getMessage() + holder(protocol, addresses, first), false);
+                    : new PortInUseException(failure.getMessage() + holder(protocol, addresses, first), false);
         }
         int[] range = host.run(PortReservations::ephemeral);
         int count = range[1] - range[0] + 1;
         for (int tried = 0; tried < count; tried++) {
             int port;
-            synchronized (held) {
+            synchronized (reservations) {
                 port = range[0] + Math.floorMod(next++, count);
             }
             try {
-                return holdAll(protocol, addresses, port);
-            } catch (PortTakenException e) {
+                return reserveAll(protocol, addresses, port);
+            } catch (PortInUseException e) {
                 // The next one.
             }
         }
-        throw new PortTakenException("all ports from " + range[0] + " to " + range[1] + " are in use", true);
+        throw new PortInUseException("all ports from " + range[0] + " to " + range[1] + " are in use", true);
     }
 
-    /** Whether a port could be held now. Unlike a failed {@link #hold}, this searches no processes. */
+    /** Whether a port could be held now. Unlike a failed {@link #reserve}, this searches no processes. */
     public boolean isFree(String protocol, InetSocketAddress address) {
         try {
-            hold(protocol, address).close();
+            reserve(protocol, address).close();
             return true;
         } catch (IOException e) {
             return false;
@@ -174,10 +175,11 @@ public final class PortReservations {
     /** Returns the process that uses a port, as the suffix of an error message. */
     private String holder(String protocol, List<InetAddress> addresses, int port) throws IOException {
         for (InetAddress address : addresses) {
-            Optional<String> holder = host.run(() -> PortHolder.find(protocol, new InetSocketAddress(address, port)));
+            Optional<String> holder =
+                    host.run(() -> PortUserLookup.find(protocol, new InetSocketAddress(address, port)));
             if (holder.isPresent()) {
-                String own = port == NAMES_PORT ? "skepd's LAN DNS server (lan-domain), or " : "";
-                return " by " + (holder.get().equals(PortHolder.OWN) ? own : "") + holder.get();
+                String own = port == DNS_PORT ? "skepd's LAN DNS server (lan-domain), or " : "";
+                return " by " + (holder.get().equals(PortUserLookup.OWN) ? own : "") + holder.get();
             }
         }
         return "";
@@ -191,29 +193,29 @@ public final class PortReservations {
         return new int[] {EPHEMERAL_FIRST, EPHEMERAL_LAST};
     }
 
-    private List<Held> holdAll(String protocol, List<InetAddress> addresses, int port) throws IOException {
-        List<Held> all = new ArrayList<>();
+    private List<Reservation> reserveAll(String protocol, List<InetAddress> addresses, int port) throws IOException {
+        List<Reservation> all = new ArrayList<>();
         boolean done = false;
         try {
             for (InetAddress address : addresses) {
-                all.add(hold(protocol, new InetSocketAddress(address, port)));
+                all.add(reserve(protocol, new InetSocketAddress(address, port)));
             }
             done = true;
             return all;
         } finally {
             if (!done) {
-                for (Held each : all) {
+                for (Reservation each : all) {
                     each.close();
                 }
             }
         }
     }
 
-    private Held hold(String protocol, InetSocketAddress address) throws IOException {
-        synchronized (held) {
-            for (Held other : held) {
+    private Reservation reserve(String protocol, InetSocketAddress address) throws IOException {
+        synchronized (reservations) {
+            for (Reservation other : reservations) {
                 if (other.protocol.equals(protocol) && overlap(other.address, address)) {
-                    throw new PortTakenException(
+                    throw new PortInUseException(
                             "Bind for " + text(address) + " failed: port is already allocated", true);
                 }
             }
@@ -225,9 +227,9 @@ public final class PortReservations {
                     default -> LinuxSockets.boundSocket(address, LinuxSockets.SOCK_STREAM, LinuxSockets.IPPROTO_SCTP);
                 });
             } catch (LinuxException e) {
-                switch (e.number()) {
+                switch (e.errno()) {
                     case LinuxException.EADDRINUSE ->
-                        throw new PortTakenException(
+                        throw new PortInUseException(
                                 "failed to bind host port " + text(address) + "/" + protocol
                                         + ": address already in use",
                                 false);
@@ -244,8 +246,8 @@ public final class PortReservations {
                     default -> throw e;
                 }
             }
-            Held made = new Held(protocol, address, descriptor);
-            held.add(made);
+            Reservation made = new Reservation(protocol, address, descriptor);
+            reservations.add(made);
             return made;
         }
     }

@@ -4,15 +4,15 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.skep.gossip.Gossip;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.gossip.wire.PeerRecord;
-import io.skep.network.kernel.Differences;
-import io.skep.network.kernel.Echo;
-import io.skep.network.kernel.FilterComparison;
+import io.skep.network.kernel.InboundConnections;
 import io.skep.network.kernel.Netlink;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.ServedConnections;
+import io.skep.network.kernel.NftablesComparison;
+import io.skep.network.kernel.Pinger;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.kernel.Tunnels;
-import io.skep.network.overlay.JoinedNetwork.Told;
+import io.skep.network.kernel.VxlanLinks;
+import io.skep.network.overlay.JoinedNetwork.RemoteEntry;
 import io.skep.network.probe.ProbeTargets;
 import io.skep.network.service.KernelServiceNetwork;
 import io.skep.network.service.ServiceNetwork;
@@ -71,10 +71,10 @@ public final class ClusterNetworks implements AutoCloseable {
     private static final int WATCH_MILLIS = 100;
 
     /** When another node is told again that this one sends nothing more to a container: a datagram may be lost. */
-    private static final List<Integer> NOTE_AGAIN_MILLIS = List.of(300, 1500);
+    private static final List<Integer> ACK_RETRY_MILLIS = List.of(300, 1500);
 
     /** How long nodes of other engines get to send nothing more to a container. */
-    private static final int MUTE_MILLIS = 2000;
+    private static final int DOCKER_DRAIN_MILLIS = 2000;
 
     /** How long others may take to tell what they know, before what an earlier process left is replaced. */
     private static final long SETTLE_SECONDS = 10;
@@ -92,37 +92,37 @@ public final class ClusterNetworks implements AutoCloseable {
      *
      * @param nodes the nodes that may still send it new connections
      */
-    private record Farewell(Set<String> nodes, CompletableFuture<Void> done) {}
+    private record PendingDrain(Set<String> nodes, CompletableFuture<Void> done) {}
 
     /** Starts this node's gossip. */
-    public interface GossipOpener {
-        Gossip open(ClusterPlace place, Gossip.Listener listener) throws IOException;
+    public interface GossipFactory {
+        Gossip open(NodeNetworkConfig place, Gossip.Listener listener) throws IOException;
     }
 
     private final NetworkNamespace host;
-    private final Path folder;
+    private final Path directory;
     private final String mark;
     private final ServiceNetwork services;
-    private final KnownServices known;
-    private final SilentHosts hosts;
-    private final GossipOpener opener;
-    private final ScheduledThreadPoolExecutor later;
+    private final ServiceBindings known;
+    private final ReachabilityMonitor hosts;
+    private final GossipFactory opener;
+    private final ScheduledThreadPoolExecutor scheduler;
     private final Map<String, JoinedNetwork> networks = new HashMap<>();
-    private final EncryptedPaths encrypted;
+    private final OverlayEncryption encrypted;
     private final NetworkNamespace balancer;
 
     /** This node's containers, by id. */
-    private final Map<String, Client> clients = new HashMap<>();
+    private final Map<String, OverlayContainer> clients = new HashMap<>();
 
-    private @Nullable ClusterPlace place;
+    private @Nullable NodeNetworkConfig config;
     private @Nullable Gossip gossip;
-    private boolean othersAreThere;
+    private boolean hasOtherMembers;
     private boolean watchesSoon;
 
     /** What the routing mesh was told last. */
-    private ServiceNetwork.@Nullable Ingress entrance;
+    private ServiceNetwork.@Nullable Ingress meshIngress;
 
-    private boolean entranceWaits;
+    private boolean meshDeferred;
 
     /** Names of the nodes that are there. */
     private Set<String> members = Set.of();
@@ -131,40 +131,40 @@ public final class ClusterNetworks implements AutoCloseable {
     private final Set<String> orphaning = new HashSet<>();
 
     /** Containers about to stop, by the ids of their places. */
-    private final Map<String, Farewell> farewells = new HashMap<>();
+    private final Map<String, PendingDrain> pendingDrains = new HashMap<>();
 
     /**
-     * Stays inactive until {@link #place(ClusterPlace)} is called.
+     * Stays inactive until {@link #configure(NodeNetworkConfig)} is called.
      *
      * @param folder runtime directory for namespaces, cleared at reboot
      * @param mark the engine's interface alias
      * @param echo pings other hosts; closed with this
      */
     public ClusterNetworks(
-            NetworkNamespace host, Path folder, String mark, ServiceNetwork services, GossipOpener opener, Echo echo)
+            NetworkNamespace host, Path folder, String mark, ServiceNetwork services, GossipFactory opener, Pinger echo)
             throws IOException {
         this.host = host;
-        this.folder = folder;
+        this.directory = folder;
         this.mark = mark;
         this.balancer = NetworkNamespace.at(folder.resolve(BALANCER));
-        this.encrypted = new EncryptedPaths(host, folder);
+        this.encrypted = new OverlayEncryption(host, folder);
         this.services = services;
-        this.known = new KnownServices(services);
-        this.hosts = new SilentHosts(echo, this::takeSilent);
+        this.known = new ServiceBindings(services);
+        this.hosts = new ReachabilityMonitor(echo, this::onReachabilityChanged);
         this.opener = opener;
         Files.createDirectories(folder);
-        later = new ScheduledThreadPoolExecutor(
+        scheduler = new ScheduledThreadPoolExecutor(
                 1, Thread.ofVirtual().name("cluster-networks").factory());
-        later.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        var _ = later.scheduleWithFixedDelay(this::sweep, SETTLE_SECONDS, SETTLE_SECONDS, TimeUnit.SECONDS);
+        scheduler.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        var _ = scheduler.scheduleWithFixedDelay(this::sweep, SETTLE_SECONDS, SETTLE_SECONDS, TimeUnit.SECONDS);
     }
 
     // ---- the node's place in the cluster
 
     /** Replaces the node's network configuration. Its addresses may change while containers run. */
-    public synchronized void place(ClusterPlace next) throws IOException {
-        ClusterPlace before = place;
-        place = next;
+    public synchronized void configure(NodeNetworkConfig next) throws IOException {
+        NodeNetworkConfig before = config;
+        config = next;
         Gossip current = gossip;
         if (current != null
                 && before != null
@@ -174,24 +174,24 @@ public final class ClusterNetworks implements AutoCloseable {
             current.close();
             current = null;
             gossip = null;
-            distrustAll();
+            markAllUnconfirmed();
         }
         if (current == null) {
-            current = opener.open(next, new FromOthers());
+            current = opener.open(next, new GossipListener());
             gossip = current;
             for (JoinedNetwork joined : networks.values()) {
-                if (joined.network.isOfNodes()) {
-                    tellOf(joined);
+                if (joined.network.isNodeLocal()) {
+                    gossipNetwork(joined);
                 } else {
-                    begin(joined);
+                    startNetwork(joined);
                 }
             }
             whenSettled("restore the virtual IP rules of running containers", this::attachAdopted);
         } else if (before != null && !before.dataAddress().equals(next.dataAddress())) {
-            networks.values().forEach(this::tellOf);
+            networks.values().forEach(this::gossipNetwork);
         }
-        current.keys(next.keys());
-        current.seeds(next.managers());
+        current.setKeys(next.keys());
+        current.setSeeds(next.managers());
         encrypted.update(next, port(next), networks.values());
         OverlayNetwork ingress = next.ingress();
         Subnet own = next.ingressAddress();
@@ -203,26 +203,26 @@ public final class ClusterNetworks implements AutoCloseable {
         if (joined == null && ingress != null && own != null) {
             joinIngress(ingress, own);
         }
-        openEntrance();
+        startMesh();
     }
 
     /** A new gossip instance does not report earlier removals, so entries that it does not confirm must expire. */
-    private void distrustAll() {
+    private void markAllUnconfirmed() {
         for (JoinedNetwork joined : networks.values()) {
             joined.peers.replaceAll((_, told) -> told.unconfirmed());
             joined.records.replaceAll((_, told) -> told.unconfirmed());
         }
-        afterwards(ORPHANED_MILLIS_MAX, this::endUnconfirmed);
+        schedule(ORPHANED_MILLIS_MAX, this::expireUnconfirmed);
     }
 
-    private synchronized void endUnconfirmed() {
+    private synchronized void expireUnconfirmed() {
         for (JoinedNetwork joined : networks.values()) {
-            unconfirmed(joined.records).forEach(each -> forgetRecord(joined, each));
-            unconfirmed(joined.peers).forEach(each -> forgetPlace(joined, each));
+            unconfirmed(joined.records).forEach(each -> removeRecord(joined, each));
+            unconfirmed(joined.peers).forEach(each -> removePeer(joined, each));
         }
     }
 
-    private static <T> List<String> unconfirmed(Map<String, Told<T>> told) {
+    private static <T> List<String> unconfirmed(Map<String, RemoteEntry<T>> told) {
         return told.keySet().stream()
                 .filter(each -> !Objects.requireNonNull(told.get(each)).confirmed())
                 .toList();
@@ -237,46 +237,47 @@ public final class ClusterNetworks implements AutoCloseable {
     }
 
     private void joinIngress(OverlayNetwork ingress, Subnet own) throws IOException {
-        Path file = folder.resolve(BALANCER);
-        boolean there = NetworkNamespace.isAt(file) && NetworkNamespace.isAt(file(ingress)) && isConnected(file);
-        Endpoint endpoint =
-                new Endpoint(balancerId(), BALANCER, BALANCER, "eth0", hardware(own.address()), List.of(own));
+        Path file = directory.resolve(BALANCER);
+        boolean there =
+                NetworkNamespace.existsAt(file) && NetworkNamespace.existsAt(file(ingress)) && isConnected(file);
+        OverlayEndpoint endpoint =
+                new OverlayEndpoint(balancerId(), BALANCER, BALANCER, "eth0", macAddress(own.address()), List.of(own));
         if (there) {
             adopt(ingress, endpoint, NetworkNamespace.at(file));
         } else {
             NetworkNamespace.delete(file);
             join(ingress, endpoint, NetworkNamespace.create(file));
         }
-        if (there && FilterComparison.hasTable(host, MESH_TABLE)) {
+        if (there && NftablesComparison.hasTable(host, MESH_TABLE)) {
             // The mesh of the earlier process works on until other nodes have told what they know.
-            entranceWaits = true;
-            whenSettled("start the routing mesh", this::openWaitingEntrance);
+            meshDeferred = true;
+            whenSettled("start the routing mesh", this::startDeferredMesh);
         }
     }
 
-    private synchronized void openWaitingEntrance() throws IOException {
-        entranceWaits = false;
-        openEntrance();
+    private synchronized void startDeferredMesh() throws IOException {
+        meshDeferred = false;
+        startMesh();
     }
 
     /** Starts the routing mesh, or moves it to this node's current data path address. */
-    private void openEntrance() throws IOException {
-        ClusterPlace now = place;
+    private void startMesh() throws IOException {
+        NodeNetworkConfig now = config;
         JoinedNetwork joined = now == null ? null : ingress();
-        Endpoint own = joined == null ? null : joined.endpoints.get(balancerId());
-        if (now == null || joined == null || own == null || entranceWaits) {
+        OverlayEndpoint own = joined == null ? null : joined.endpoints.get(balancerId());
+        if (now == null || joined == null || own == null || meshDeferred) {
             return;
         }
         ServiceNetwork.Ingress next = new ServiceNetwork.Ingress(
                 own.addresses().getFirst(),
                 now.dataAddress(),
                 port(now),
-                now.outsideBridge(),
+                now.gatewayBridge(),
                 balancer,
                 joined.network.encrypted());
-        if (!next.equals(entrance)) {
+        if (!next.equals(meshIngress)) {
             services.joinIngress(next);
-            entrance = next;
+            meshIngress = next;
         }
     }
 
@@ -290,17 +291,17 @@ public final class ClusterNetworks implements AutoCloseable {
 
     private void leaveIngress(JoinedNetwork joined) throws IOException {
         services.leaveIngress();
-        entrance = null;
-        entranceWaits = false;
-        end(joined);
-        NetworkNamespace.delete(folder.resolve(BALANCER));
+        meshIngress = null;
+        meshDeferred = false;
+        stopNetwork(joined);
+        NetworkNamespace.delete(directory.resolve(BALANCER));
     }
 
     private String balancerId() {
         try {
             return HexFormat.of()
                     .formatHex(MessageDigest.getInstance("SHA-256")
-                            .digest(("balancer of " + require().nodeId()).getBytes(StandardCharsets.UTF_8)));
+                            .digest(("balancer of " + requireConfig().nodeId()).getBytes(StandardCharsets.UTF_8)));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
         }
@@ -308,7 +309,7 @@ public final class ClusterNetworks implements AutoCloseable {
 
     /** Leaves all networks after the node has left its cluster. They must have no containers. */
     public synchronized void leaveCluster() throws IOException {
-        if (place == null) {
+        if (config == null) {
             return;
         }
         JoinedNetwork ingress = ingress();
@@ -316,25 +317,25 @@ public final class ClusterNetworks implements AutoCloseable {
             leaveIngress(ingress);
         }
         for (JoinedNetwork joined : List.copyOf(networks.values())) {
-            end(joined);
+            stopNetwork(joined);
         }
         if (gossip != null) {
-            gossip.depart();
+            gossip.leaveCluster();
             gossip = null;
         }
-        place = null;
+        config = null;
     }
 
     /** Returns what data path probes need to know; nothing outside a swarm. */
     public synchronized Optional<ProbeTargets> probeTargets() {
-        ClusterPlace now = place;
+        NodeNetworkConfig now = config;
         return now == null
                 ? Optional.empty()
-                : ProbedNodes.of(now, port(now), known, ingress(), folder.resolve(BALANCER));
+                : ProbedNodes.of(now, port(now), known, ingress(), directory.resolve(BALANCER));
     }
 
-    private ClusterPlace require() {
-        ClusterPlace now = place;
+    private NodeNetworkConfig requireConfig() {
+        NodeNetworkConfig now = config;
         if (now == null) {
             throw new IllegalStateException("this node is not part of a swarm");
         }
@@ -345,22 +346,22 @@ public final class ClusterNetworks implements AutoCloseable {
 
     private Path file(OverlayNetwork network) {
         String id = network.id();
-        return folder.resolve(
+        return directory.resolve(
                 (network.ingress() ? INGRESS : NETWORK) + id.substring(0, Math.min(SHORT_ID, id.length())));
     }
 
-    private static int port(ClusterPlace place) {
+    private static int port(NodeNetworkConfig place) {
         return place.dataPort() == 0 ? DATA_PORT_DEFAULT : place.dataPort();
     }
 
     /** Creates the kernel state of a network and joins it in gossip. */
-    private OverlayLinks begin(JoinedNetwork joined) throws IOException {
+    private OverlayLinks startNetwork(JoinedNetwork joined) throws IOException {
         OverlayLinks links = joined.links;
-        ClusterPlace now = require();
+        NodeNetworkConfig now = requireConfig();
         if (links == null) {
             boolean six = now.dataAddress().getAddress().length == 16;
             if (joined.network.encrypted()) {
-                encrypted.begin(joined.network, now, port(now), networks.values());
+                encrypted.enable(joined.network, now, port(now), networks.values());
             }
             int path = joined.network.mtu() > 0 ? joined.network.mtu() : pathMtu(now.dataAddress());
             int mtu = path - (six ? TUNNEL_BYTES_IPV6 : TUNNEL_BYTES);
@@ -370,24 +371,24 @@ public final class ClusterNetworks implements AutoCloseable {
                     mark,
                     joined.network,
                     port(now),
-                    joined.network.encrypted() ? EncryptedPaths.mtu(mtu) : mtu,
+                    joined.network.encrypted() ? OverlayEncryption.mtu(mtu) : mtu,
                     six);
             joined.links = links;
             Set<String> kept = joined.endpoints.values().stream()
-                    .map(Endpoint::hostLink)
+                    .map(OverlayEndpoint::hostLink)
                     .collect(Collectors.toCollection(HashSet::new));
             kept.add(BALANCER);
-            links.unplugOthers(kept);
+            links.deleteOtherVeths(kept);
         }
-        tellOf(joined);
+        gossipNetwork(joined);
         return links;
     }
 
-    private void tellOf(JoinedNetwork joined) {
+    private void gossipNetwork(JoinedNetwork joined) {
         if (gossip != null) {
             gossip.join(joined.network.id());
-            joined.endpoints.values().forEach(each -> tellPlace(joined, each));
-            joined.own.forEach((id, record) -> tell(joined, id, record));
+            joined.endpoints.values().forEach(each -> gossipPeer(joined, each));
+            joined.own.forEach((id, record) -> gossipEndpoint(joined, id, record));
         }
     }
 
@@ -405,7 +406,7 @@ public final class ClusterNetworks implements AutoCloseable {
         });
     }
 
-    private void end(JoinedNetwork joined) throws IOException {
+    private void stopNetwork(JoinedNetwork joined) throws IOException {
         networks.remove(joined.network.id());
         known.left(joined);
         if (gossip != null) {
@@ -414,7 +415,7 @@ public final class ClusterNetworks implements AutoCloseable {
         if (joined.links != null) {
             joined.links.delete();
         }
-        ClusterPlace now = place;
+        NodeNetworkConfig now = config;
         if (joined.network.encrypted() && now != null) {
             encrypted.update(now, port(now), networks.values());
         }
@@ -427,17 +428,17 @@ public final class ClusterNetworks implements AutoCloseable {
      *
      * @throws IOException when that cannot be; nothing is left then
      */
-    public void join(OverlayNetwork network, Endpoint endpoint, NetworkNamespace container) throws IOException {
+    public void join(OverlayNetwork network, OverlayEndpoint endpoint, NetworkNamespace container) throws IOException {
         OverlayLinks links;
         synchronized (this) {
-            if (place == null) {
+            if (config == null) {
                 throw new IOException(
                         "network " + network.name() + " is a swarm network, but this node is not part of a swarm");
             }
             JoinedNetwork joined = networks.computeIfAbsent(network.id(), _ -> new JoinedNetwork(network));
             boolean done = false;
             try {
-                links = joined.links == null ? begin(joined) : joined.links;
+                links = joined.links == null ? startNetwork(joined) : joined.links;
                 joined.endpoints.put(endpoint.id(), endpoint);
                 done = true;
             } finally {
@@ -448,13 +449,13 @@ public final class ClusterNetworks implements AutoCloseable {
         }
         boolean done = false;
         try {
-            links.plug(container, endpoint.hostLink(), endpoint.link(), endpoint.hardware(), endpoint.addresses());
+            links.addVeth(container, endpoint.hostLink(), endpoint.link(), endpoint.macAddress(), endpoint.addresses());
             synchronized (this) {
                 JoinedNetwork joined = networks.get(network.id());
                 if (joined != null) {
-                    tellPlace(joined, endpoint);
+                    gossipPeer(joined, endpoint);
                 }
-                note(network, endpoint, container);
+                trackContainer(network, endpoint, container);
             }
             attach(endpoint.container());
             done = true;
@@ -466,20 +467,20 @@ public final class ClusterNetworks implements AutoCloseable {
     }
 
     /** Adds a container to the cluster-wide DNS of a node-local network. */
-    public synchronized void joinNames(OverlayNetwork network, Endpoint endpoint) {
+    public synchronized void joinDnsOnly(OverlayNetwork network, OverlayEndpoint endpoint) {
         JoinedNetwork joined = networks.computeIfAbsent(network.id(), _ -> new JoinedNetwork(network));
         joined.endpoints.put(endpoint.id(), endpoint);
-        tellOf(joined);
+        gossipNetwork(joined);
     }
 
     /** Adopts the endpoint of a running container from a previous process. */
-    public synchronized void adopt(OverlayNetwork network, Endpoint endpoint, NetworkNamespace container)
+    public synchronized void adopt(OverlayNetwork network, OverlayEndpoint endpoint, NetworkNamespace container)
             throws IOException {
         JoinedNetwork joined = networks.computeIfAbsent(network.id(), _ -> new JoinedNetwork(network));
         joined.endpoints.put(endpoint.id(), endpoint);
-        note(network, endpoint, container).adopted = true;
-        if (place != null) {
-            begin(joined);
+        trackContainer(network, endpoint, container).adopted = true;
+        if (config != null) {
+            startNetwork(joined);
         }
     }
 
@@ -487,7 +488,7 @@ public final class ClusterNetworks implements AutoCloseable {
     public synchronized void deleteOthers() throws IOException {
         Set<Path> kept = new HashSet<>();
         networks.values().forEach(each -> kept.add(file(each.network)));
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(folder, NETWORK + "*")) {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, NETWORK + "*")) {
             for (Path each : all) {
                 if (!kept.contains(each)) {
                     OverlayLinks.delete(each);
@@ -499,17 +500,17 @@ public final class ClusterNetworks implements AutoCloseable {
     /** Detaches a container from a network, if it is attached. */
     public synchronized void leave(String networkId, String endpointId) throws IOException {
         JoinedNetwork joined = networks.get(networkId);
-        Endpoint endpoint = joined == null ? null : joined.endpoints.remove(endpointId);
+        OverlayEndpoint endpoint = joined == null ? null : joined.endpoints.remove(endpointId);
         if (joined == null || endpoint == null) {
             return;
         }
         EndpointRecord before = joined.own.remove(endpointId);
-        Farewell farewell = farewells.remove(endpointId);
-        if (farewell != null) {
-            farewell.done().complete(null);
+        PendingDrain drain = pendingDrains.remove(endpointId);
+        if (drain != null) {
+            drain.done().complete(null);
         }
-        joined.outside.remove(endpointId);
-        joined.changed();
+        joined.gatewayBridgeAddresses.remove(endpointId);
+        joined.invalidateNames();
         known.changed(joined, before, null);
         if (gossip != null) {
             if (before != null) {
@@ -518,11 +519,11 @@ public final class ClusterNetworks implements AutoCloseable {
             gossip.remove(networkId, Gossip.PEERS, endpointId);
         }
         if (joined.links != null) {
-            joined.links.unplug(endpoint.hostLink());
+            joined.links.deleteVeth(endpoint.hostLink());
             // Managers may have given its address to a container of another node already.
             unprogrammed(joined).forEach(each -> program(joined, each));
         }
-        Client client = clients.get(endpoint.container());
+        OverlayContainer client = clients.get(endpoint.container());
         if (client != null) {
             client.networks.remove(networkId);
             if (joined.network.ingress()) {
@@ -534,12 +535,12 @@ public final class ClusterNetworks implements AutoCloseable {
             }
         }
         if (joined.endpoints.isEmpty()) {
-            end(joined);
+            stopNetwork(joined);
         }
     }
 
-    private void tellPlace(JoinedNetwork joined, Endpoint endpoint) {
-        if (gossip != null && !joined.network.isOfNodes()) {
+    private void gossipPeer(JoinedNetwork joined, OverlayEndpoint endpoint) {
+        if (gossip != null && !joined.network.isNodeLocal()) {
             gossip.put(
                     joined.network.id(),
                     Gossip.PEERS,
@@ -550,14 +551,14 @@ public final class ClusterNetworks implements AutoCloseable {
                                     .skip(1)
                                     .map(Subnet::toString)
                                     .toList())
-                            .setEndpointMac(endpoint.hardware())
-                            .setTunnelEndpointIp(Subnet.text(require().dataAddress()))
+                            .setEndpointMac(endpoint.macAddress())
+                            .setTunnelEndpointIp(Subnet.text(requireConfig().dataAddress()))
                             .build()
                             .toByteString());
         }
     }
 
-    private void tell(JoinedNetwork joined, String endpointId, EndpointRecord record) {
+    private void gossipEndpoint(JoinedNetwork joined, String endpointId, EndpointRecord record) {
         if (gossip != null) {
             gossip.put(joined.network.id(), Gossip.ENDPOINTS, endpointId, record.toByteString());
         }
@@ -566,17 +567,17 @@ public final class ClusterNetworks implements AutoCloseable {
     // ---- names and services
 
     /** Adds a container to DNS and to the load balancing of its service, on all nodes. */
-    public void announce(String networkId, String endpointId, Announcement announcement) throws IOException {
+    public void announce(String networkId, String endpointId, EndpointAnnouncement announcement) throws IOException {
         String publishing = null;
         synchronized (this) {
             JoinedNetwork joined = networks.get(networkId);
-            Endpoint endpoint = joined == null ? null : joined.endpoints.get(endpointId);
-            Client client = endpoint == null ? null : clients.get(endpoint.container());
+            OverlayEndpoint endpoint = joined == null ? null : joined.endpoints.get(endpointId);
+            OverlayContainer client = endpoint == null ? null : clients.get(endpoint.container());
             if (joined == null || endpoint == null) {
                 return;
             }
-            if (announcement.outside() != null) {
-                joined.outside.put(endpointId, announcement.outside());
+            if (announcement.gatewayBridgeAddress() != null) {
+                joined.gatewayBridgeAddresses.put(endpointId, announcement.gatewayBridgeAddress());
             }
             if (client != null && !client.ports.equals(announcement.ports()) && joined.network.ingress()) {
                 client.ports = announcement.ports();
@@ -588,7 +589,7 @@ public final class ClusterNetworks implements AutoCloseable {
         }
         synchronized (this) {
             JoinedNetwork joined = networks.get(networkId);
-            Endpoint endpoint = joined == null ? null : joined.endpoints.get(endpointId);
+            OverlayEndpoint endpoint = joined == null ? null : joined.endpoints.get(endpointId);
             if (joined != null && endpoint != null) {
                 replace(
                         joined,
@@ -603,15 +604,15 @@ public final class ClusterNetworks implements AutoCloseable {
     /** Completes when all that was announced so far is in this node's kernel and has been handed to gossip. */
     public CompletableFuture<Void> announced() {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        services.whenDone(() -> done.complete(null));
+        services.whenApplied(() -> done.complete(null));
         return done;
     }
 
     /**
      * Removes a stopping container from DNS and load balancing. Established connections continue.
      *
-     * @return completes when all nodes have acknowledged; Docker Engines never do, and get {@link #MUTE_MILLIS}. Empty
-     *     if the container was not announced
+     * @return completes when all nodes have acknowledged; Docker Engines never do, and get
+     *     {@link #DOCKER_DRAIN_MILLIS}. Empty if the container was not announced
      */
     public synchronized Optional<CompletableFuture<Void>> withdraw(String networkId, String endpointId) {
         JoinedNetwork joined = networks.get(networkId);
@@ -623,59 +624,59 @@ public final class ClusterNetworks implements AutoCloseable {
         joined.peers.values().forEach(each -> nodes.add(each.owner()));
         nodes.retainAll(members);
         nodes.add(THIS_NODE);
-        Farewell farewell = new Farewell(nodes, new CompletableFuture<>());
-        farewells.put(endpointId, farewell);
+        PendingDrain drain = new PendingDrain(nodes, new CompletableFuture<>());
+        pendingDrains.put(endpointId, drain);
         replace(joined, endpointId, record.toBuilder().setServiceDisabled(true).build());
-        services.whenDone(() -> noted(endpointId, THIS_NODE));
-        List<String> mute = nodes.stream()
+        services.whenApplied(() -> acknowledgeDrain(endpointId, THIS_NODE));
+        List<String> dockerNodes = nodes.stream()
                 .filter(each -> !each.equals(THIS_NODE) && !known.runsSkep(each))
                 .toList();
-        if (!mute.isEmpty()) {
-            afterwards(MUTE_MILLIS, () -> mute.forEach(each -> noted(endpointId, each)));
+        if (!dockerNodes.isEmpty()) {
+            schedule(DOCKER_DRAIN_MILLIS, () -> dockerNodes.forEach(each -> acknowledgeDrain(endpointId, each)));
         }
-        return Optional.of(farewell.done());
+        return Optional.of(drain.done());
     }
 
-    private synchronized void noted(String endpointId, String node) {
-        Farewell farewell = farewells.get(endpointId);
-        if (farewell != null && farewell.nodes().remove(node)) {
-            endFarewells();
+    private synchronized void acknowledgeDrain(String endpointId, String node) {
+        PendingDrain drain = pendingDrains.get(endpointId);
+        if (drain != null && drain.nodes().remove(node)) {
+            completeDrains();
         }
     }
 
-    private void endFarewells() {
-        farewells
+    private void completeDrains() {
+        pendingDrains
                 .values()
                 .removeIf(each -> each.nodes().isEmpty() && each.done().complete(null));
     }
 
     /** Whether a container has open inbound connections. */
-    public boolean isServing(String container) throws IOException {
-        Client client;
+    public boolean hasInboundConnections(String container) throws IOException {
+        OverlayContainer client;
         synchronized (this) {
             client = clients.get(container);
         }
-        return client != null && ServedConnections.areOpen(client.namespace);
+        return client != null && InboundConnections.areOpen(client.namespace);
     }
 
     private void replace(JoinedNetwork joined, String endpointId, EndpointRecord record) {
         EndpointRecord before = joined.own.put(endpointId, record);
         if (!record.equals(before)) {
-            joined.changed();
+            joined.invalidateNames();
             known.changed(joined, before, record);
             if (record.getServiceDisabled()) {
-                tell(joined, endpointId, record);
+                gossipEndpoint(joined, endpointId, record);
             } else {
                 // Not before this node leads to it what others will send.
-                services.whenDone(() -> tellNewest(joined, endpointId));
+                services.whenApplied(() -> gossipLatestEndpoint(joined, endpointId));
             }
         }
     }
 
-    private synchronized void tellNewest(JoinedNetwork joined, String endpointId) {
+    private synchronized void gossipLatestEndpoint(JoinedNetwork joined, String endpointId) {
         EndpointRecord newest = joined.own.get(endpointId);
         if (newest != null && networks.get(joined.network.id()) == joined) {
-            tell(joined, endpointId, newest);
+            gossipEndpoint(joined, endpointId, newest);
         }
     }
 
@@ -699,7 +700,7 @@ public final class ClusterNetworks implements AutoCloseable {
 
     // ---- other nodes
 
-    private final class FromOthers implements Gossip.Listener {
+    private final class GossipListener implements Gossip.Listener {
         @Override
         public void put(Gossip.Entry entry) {
             synchronized (ClusterNetworks.this) {
@@ -724,15 +725,17 @@ public final class ClusterNetworks implements AutoCloseable {
         }
 
         private void take(JoinedNetwork joined, Gossip.Entry entry, PeerRecord record) {
-            requireReadable(record);
+            validate(record);
             if (!orphaning.isEmpty()) {
                 // Managers have given its address to another one.
-                endOrphans(joined, (endpoint, _) -> !endpoint.equals(entry.key()) && joined.isAt(endpoint, record));
+                removeOrphans(
+                        joined,
+                        (endpoint, _) -> !endpoint.equals(entry.key()) && joined.hasSameAddress(endpoint, record));
             }
-            Told<PeerRecord> before = joined.peers.put(entry.key(), new Told<>(entry.owner(), record));
+            RemoteEntry<PeerRecord> before = joined.peers.put(entry.key(), new RemoteEntry<>(entry.owner(), record));
             watchSoon();
             program(joined, record);
-            Told<EndpointRecord> served = joined.records.get(entry.key());
+            RemoteEntry<EndpointRecord> served = joined.records.get(entry.key());
             if (joined.network.ingress()) {
                 known.peersChanged(joined);
             } else if (before != null && served != null) {
@@ -742,15 +745,16 @@ public final class ClusterNetworks implements AutoCloseable {
         }
 
         private void take(JoinedNetwork joined, Gossip.Entry entry, EndpointRecord record) {
-            Told<EndpointRecord> before = joined.records.put(entry.key(), new Told<>(entry.owner(), record));
-            joined.changed();
+            RemoteEntry<EndpointRecord> before =
+                    joined.records.put(entry.key(), new RemoteEntry<>(entry.owner(), record));
+            joined.invalidateNames();
             watchSoon();
             known.changed(joined, before == null ? null : before.value(), record);
             Gossip current = gossip;
             if (record.getServiceDisabled() && current != null) {
-                services.whenDone(() -> {
-                    current.note(entry);
-                    NOTE_AGAIN_MILLIS.forEach(each -> afterwards(each, () -> current.note(entry)));
+                services.whenApplied(() -> {
+                    current.acknowledge(entry);
+                    ACK_RETRY_MILLIS.forEach(each -> schedule(each, () -> current.acknowledge(entry)));
                 });
             }
         }
@@ -764,9 +768,9 @@ public final class ClusterNetworks implements AutoCloseable {
                 }
                 watchSoon();
                 if (entry.table().equals(Gossip.PEERS)) {
-                    forgetPlace(joined, entry.key());
+                    removePeer(joined, entry.key());
                 } else if (entry.table().equals(Gossip.ENDPOINTS)) {
-                    forgetRecord(joined, entry.key());
+                    removeRecord(joined, entry.key());
                 }
             }
         }
@@ -779,35 +783,35 @@ public final class ClusterNetworks implements AutoCloseable {
         }
 
         @Override
-        public void noted(String networkId, String key, String member) {
-            ClusterNetworks.this.noted(key, member);
+        public void acknowledged(String networkId, String key, String member) {
+            ClusterNetworks.this.acknowledgeDrain(key, member);
         }
 
         @Override
-        public void members(Map<String, Gossip.Member> byName) {
+        public void membersChanged(Map<String, Gossip.Member> byName) {
             synchronized (ClusterNetworks.this) {
                 members = Set.copyOf(byName.keySet());
-                farewells
+                pendingDrains
                         .values()
                         .forEach(each ->
                                 each.nodes().removeIf(node -> !node.equals(THIS_NODE) && !members.contains(node)));
-                endFarewells();
-                othersAreThere = byName.size() > 1;
-                known.members(byName, place == null ? null : ingress());
+                completeDrains();
+                hasOtherMembers = byName.size() > 1;
+                known.members(byName, config == null ? null : ingress());
             }
         }
     }
 
     /** Forgets where a container is; to the kernel it stays known for a while. */
-    private void forgetPlace(JoinedNetwork joined, String endpoint) {
+    private void removePeer(JoinedNetwork joined, String endpoint) {
         if (joined.peers.remove(endpoint) != null && joined.network.ingress()) {
             known.peersChanged(joined);
         }
     }
 
-    private void forgetRecord(JoinedNetwork joined, String endpoint) {
-        Told<EndpointRecord> before = joined.records.remove(endpoint);
-        joined.changed();
+    private void removeRecord(JoinedNetwork joined, String endpoint) {
+        RemoteEntry<EndpointRecord> before = joined.records.remove(endpoint);
+        joined.invalidateNames();
         known.changed(joined, before == null ? null : before.value(), null);
     }
 
@@ -822,46 +826,47 @@ public final class ClusterNetworks implements AutoCloseable {
         if (joined == null
                 || !known.runsSkep(entry.owner())
                 || joined.host(entry.key())
-                        .filter(each -> !hosts.silent().contains(each))
+                        .filter(each -> !hosts.unreachable().contains(each))
                         .isEmpty()) {
             return false;
         }
         if (entry.table().equals(Gossip.PEERS)) {
             joined.peers.computeIfPresent(entry.key(), (_, told) -> told.orphan());
         } else {
-            Told<EndpointRecord> told = joined.records.computeIfPresent(entry.key(), (_, each) -> each.orphan());
-            joined.changed();
+            RemoteEntry<EndpointRecord> told = joined.records.computeIfPresent(entry.key(), (_, each) -> each.orphan());
+            joined.invalidateNames();
             known.changed(joined, null, told == null ? null : told.value());
         }
         if (orphaning.add(entry.owner())) {
             watchSoon();
-            afterwards(ORPHANED_MILLIS, () -> endOrphansAt(host -> !hosts.answers(host)));
-            afterwards(ORPHANED_MILLIS_MAX, () -> endOrphans(entry.owner()));
+            schedule(ORPHANED_MILLIS, () -> removeOrphansAt(host -> !hosts.isResponding(host)));
+            schedule(ORPHANED_MILLIS_MAX, () -> removeOrphans(entry.owner()));
         }
         return true;
     }
 
-    private synchronized void endOrphans(String owner) {
+    private synchronized void removeOrphans(String owner) {
         orphaning.remove(owner);
         networks.values()
-                .forEach(each -> endOrphans(each, (_, told) -> told.owner().equals(owner)));
+                .forEach(each -> removeOrphans(each, (_, told) -> told.owner().equals(owner)));
     }
 
-    private synchronized void endOrphansAt(Predicate<InetAddress> host) {
+    private synchronized void removeOrphansAt(Predicate<InetAddress> host) {
         for (JoinedNetwork joined : networks.values()) {
-            endOrphans(
+            removeOrphans(
                     joined, (endpoint, _) -> joined.host(endpoint).filter(host).isPresent());
         }
     }
 
-    private void endOrphans(JoinedNetwork joined, BiPredicate<String, Told<?>> which) {
+    private void removeOrphans(JoinedNetwork joined, BiPredicate<String, RemoteEntry<?>> which) {
         List<String> records = orphans(joined.records, which);
         List<String> places = orphans(joined.peers, which);
-        records.forEach(each -> forgetRecord(joined, each));
-        places.forEach(each -> forgetPlace(joined, each));
+        records.forEach(each -> removeRecord(joined, each));
+        places.forEach(each -> removePeer(joined, each));
     }
 
-    private static <T> List<String> orphans(Map<String, Told<T>> told, BiPredicate<String, Told<?>> which) {
+    private static <T> List<String> orphans(
+            Map<String, RemoteEntry<T>> told, BiPredicate<String, RemoteEntry<?>> which) {
         return told.entrySet().stream()
                 .filter(each -> each.getValue().orphaned() && which.test(each.getKey(), each.getValue()))
                 .map(Map.Entry::getKey)
@@ -872,7 +877,7 @@ public final class ClusterNetworks implements AutoCloseable {
     private void watchSoon() {
         if (!watchesSoon) {
             watchesSoon = true;
-            afterwards(WATCH_MILLIS, this::watch);
+            schedule(WATCH_MILLIS, this::watch);
         }
     }
 
@@ -890,16 +895,16 @@ public final class ClusterNetworks implements AutoCloseable {
         hosts.watch(wanted);
     }
 
-    private synchronized void takeSilent() {
-        Set<InetAddress> silent = hosts.silent();
+    private synchronized void onReachabilityChanged() {
+        Set<InetAddress> silent = hosts.unreachable();
         if (silent.isEmpty()) {
             LOG.info("overlay: all hosts with remote endpoints are reachable again or have left");
         } else {
             String hosts = silent.stream().map(Subnet::text).sorted().collect(Collectors.joining(", "));
             LOG.info("overlay: no ping reply from {}; sending no new connections to containers there", hosts);
         }
-        known.silent(silent, networks.values());
-        endOrphansAt(silent::contains);
+        known.setUnreachable(silent, networks.values());
+        removeOrphansAt(silent::contains);
     }
 
     /** Tells the kernel where a container of another node is. */
@@ -911,7 +916,7 @@ public final class ClusterNetworks implements AutoCloseable {
         }
         if (joined.network.encrypted()) {
             try {
-                encrypted.update(require(), port(require()), networks.values());
+                encrypted.update(requireConfig(), port(requireConfig()), networks.values());
             } catch (IOException e) {
                 LOG.error(
                         "overlay: failed to set up encryption to {} on network {}, so no traffic is sent there: {}",
@@ -922,11 +927,11 @@ public final class ClusterNetworks implements AutoCloseable {
             }
         }
         for (InetAddress address : addresses(record)) {
-            if (!isElsewhere(joined, address, record)) {
+            if (!isRemote(joined, address, record)) {
                 continue;
             }
             try {
-                links.put(new Tunnels.Peer(address, record.getEndpointMac(), end));
+                links.putPeer(new VxlanLinks.Peer(address, record.getEndpointMac(), end));
             } catch (IOException e) {
                 LOG.error(
                         "overlay: failed to add peer {} on network {}: {}",
@@ -938,7 +943,7 @@ public final class ClusterNetworks implements AutoCloseable {
     }
 
     /** Whoever looks at all records later must not stumble over one. */
-    private static void requireReadable(PeerRecord record) {
+    private static void validate(PeerRecord record) {
         var _ = addresses(record);
         var _ = Subnet.address(record.getTunnelEndpointIp());
     }
@@ -953,7 +958,7 @@ public final class ClusterNetworks implements AutoCloseable {
 
     /** Deletes the kernel's peer entries that had no gossip record in two consecutive sweeps. */
     private synchronized void sweep() {
-        if (!othersAreThere) {
+        if (!hasOtherMembers) {
             return;
         }
         for (JoinedNetwork joined : networks.values()) {
@@ -961,14 +966,14 @@ public final class ClusterNetworks implements AutoCloseable {
             if (links == null) {
                 continue;
             }
-            Set<InetAddress> unexplained = new HashSet<>(links.known());
-            for (Told<PeerRecord> peer : joined.peers.values()) {
+            Set<InetAddress> unexplained = new HashSet<>(links.peerAddresses());
+            for (RemoteEntry<PeerRecord> peer : joined.peers.values()) {
                 addresses(peer.value()).forEach(unexplained::remove);
             }
             for (InetAddress address : unexplained) {
                 if (joined.unexplained.contains(address)) {
                     try {
-                        links.forget(address);
+                        links.removePeer(address);
                     } catch (IOException e) {
                         LOG.warn(
                                 "overlay: failed to remove stale peer {} on network {}: {}",
@@ -987,57 +992,57 @@ public final class ClusterNetworks implements AutoCloseable {
     /**
      * Compares the kernel with the local and gossiped endpoints, and those with the managers' allocations.
      *
-     * @param given the managers' allocations; empty if this node does not know them
+     * @param allocated the managers' allocations; empty if this node does not know them
      */
-    public void compare(FilterComparison comparison, List<GivenAddress> given) throws IOException {
-        Differences differences = comparison.differences();
+    public void compare(NftablesComparison comparison, List<AllocatedAddress> allocated) throws IOException {
+        NetworkDiff differences = comparison.differences();
         synchronized (this) {
-            Set<Path> files = new HashSet<>(Set.of(folder.resolve(BALANCER)));
+            Set<Path> files = new HashSet<>(Set.of(directory.resolve(BALANCER)));
             for (JoinedNetwork joined : networks.values()) {
-                if (joined.network.isOfNodes()) {
+                if (joined.network.isNodeLocal()) {
                     continue;
                 }
                 files.add(file(joined.network));
                 compare(differences, joined);
-                if (!given.isEmpty()) {
-                    compare(differences, joined, given);
+                if (!allocated.isEmpty()) {
+                    compare(differences, joined, allocated);
                 }
             }
             encrypted.compare(comparison);
             if (!differences.isRepairing()) {
                 compareLeftovers(differences, files);
-            } else if (entranceWaits) {
-                differences.reconcile("routing mesh", () -> compareWaitingMesh(differences), this::openWaitingEntrance);
+            } else if (meshDeferred) {
+                differences.reconcile("routing mesh", () -> compareWaitingMesh(differences), this::startDeferredMesh);
             }
         }
         services.compare(comparison);
     }
 
     /** There is no reason to keep the mesh of an earlier process once it is broken. */
-    private void compareWaitingMesh(Differences differences) throws IOException {
+    private void compareWaitingMesh(NetworkDiff differences) throws IOException {
         String where = "ingress ports";
         for (String link : KernelServiceNetwork.LINKS) {
-            differences.inventory(host).compareLink(differences, where, link, List.of(), Differences.RESTART_ENGINE);
+            differences.inventory(host).compareLink(differences, where, link, List.of(), NetworkDiff.RESTART_ENGINE);
         }
-        if (differences.includesRuleset() && !FilterComparison.hasTable(host, MESH_TABLE)) {
-            differences.addOfRuleset(where, "all rules are missing (nftables, table " + MESH_TABLE + ")");
+        if (differences.includesRuleset() && !NftablesComparison.hasTable(host, MESH_TABLE)) {
+            differences.addRulesetDifference(where, "all rules are missing (nftables, table " + MESH_TABLE + ")");
         }
     }
 
-    private void compareLeftovers(Differences differences, Set<Path> wanted) throws IOException {
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(folder)) {
+    private void compareLeftovers(NetworkDiff differences, Set<Path> wanted) throws IOException {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory)) {
             for (Path each : all) {
-                if (NetworkNamespace.isAt(each) && !wanted.contains(each)) {
+                if (NetworkNamespace.existsAt(each) && !wanted.contains(each)) {
                     differences.add(
                             "swarm networks",
                             "stale namespace of a network without local containers (" + each + ")",
-                            Differences.RESTART_ENGINE);
+                            NetworkDiff.RESTART_ENGINE);
                 }
             }
         }
     }
 
-    private void compare(Differences differences, JoinedNetwork joined) throws IOException {
+    private void compare(NetworkDiff differences, JoinedNetwork joined) throws IOException {
         OverlayLinks links = joined.links;
         if (links == null) {
             differences.add(
@@ -1046,9 +1051,9 @@ public final class ClusterNetworks implements AutoCloseable {
                     "check with docker info that the node has joined and can reach a manager");
             return;
         }
-        Map<Endpoint, NetworkNamespace> containers = new HashMap<>();
-        for (Endpoint endpoint : joined.endpoints.values()) {
-            Client client = clients.get(endpoint.container());
+        Map<OverlayEndpoint, NetworkNamespace> containers = new HashMap<>();
+        for (OverlayEndpoint endpoint : joined.endpoints.values()) {
+            OverlayContainer client = clients.get(endpoint.container());
             // Until the client lists the network, its veth pair is still being created.
             if (client != null
                     && (joined.network.ingress()
@@ -1066,33 +1071,33 @@ public final class ClusterNetworks implements AutoCloseable {
                                 where,
                                 Subnet.text(addresses(each).getFirst()) + " on node " + each.getTunnelEndpointIp()
                                         + " is unreachable: the kernel rejected its neighbor or FDB entry",
-                                Differences.RESTART_ENGINE)),
+                                NetworkDiff.RESTART_ENGINE)),
                 () -> unprogrammed(joined).forEach(each -> program(joined, each)));
     }
 
     /** Returns the containers of other nodes that the kernel does not know. */
     private List<PeerRecord> unprogrammed(JoinedNetwork joined) {
-        Set<InetAddress> known = joined.links == null ? Set.of() : joined.links.known();
+        Set<InetAddress> known = joined.links == null ? Set.of() : joined.links.peerAddresses();
         return joined.peers.values().stream()
-                .map(Told::value)
+                .map(RemoteEntry::value)
                 .filter(peer -> addresses(peer).stream()
-                        .anyMatch(address -> !known.contains(address) && isElsewhere(joined, address, peer)))
+                        .anyMatch(address -> !known.contains(address) && isRemote(joined, address, peer)))
                 .toList();
     }
 
-    private static void compare(Differences differences, JoinedNetwork joined, List<GivenAddress> given) {
+    private static void compare(NetworkDiff differences, JoinedNetwork joined, List<AllocatedAddress> allocated) {
         String where = "network " + joined.network.name();
         Map<InetAddress, EndpointRecord> known = new HashMap<>();
         for (EndpointRecord record : joined.allRecords()) {
-            NetworkNames.address(record.getEndpointIp()).ifPresent(address -> known.put(address, record));
+            OverlayDnsRecords.address(record.getEndpointIp()).ifPresent(address -> known.put(address, record));
         }
         // A task that has ended still lists its address, which another task may have by now.
-        List<GivenAddress> inNetwork = given.stream()
+        List<AllocatedAddress> inNetwork = allocated.stream()
                 .filter(each -> each.networkId().equals(joined.network.id()))
                 .toList();
-        for (GivenAddress each : inNetwork) {
+        for (AllocatedAddress each : inNetwork) {
             EndpointRecord record = known.get(each.address());
-            if (each.runs() && (record == null || record.getServiceDisabled())) {
+            if (each.running() && (record == null || record.getServiceDisabled())) {
                 differences.add(
                         where,
                         each.owner() + " (" + Subnet.text(each.address())
@@ -1102,16 +1107,17 @@ public final class ClusterNetworks implements AutoCloseable {
         }
         inNetwork.forEach(each -> known.remove(each.address()));
         joined.orphanedRecords()
-                .forEach(each -> NetworkNames.address(each.getEndpointIp()).ifPresent(known::remove));
+                .forEach(each -> OverlayDnsRecords.address(each.getEndpointIp()).ifPresent(known::remove));
         known.forEach((address, record) -> differences.add(
                 where,
                 "DNS resolves " + record.getName() + " (" + Subnet.text(address)
                         + "), which is unknown to the managers",
-                Differences.RESTART_ENGINE));
+                NetworkDiff.RESTART_ENGINE));
     }
 
-    private boolean isElsewhere(JoinedNetwork joined, InetAddress address, PeerRecord record) {
-        return !Subnet.address(record.getTunnelEndpointIp()).equals(require().dataAddress())
+    private boolean isRemote(JoinedNetwork joined, InetAddress address, PeerRecord record) {
+        return !Subnet.address(record.getTunnelEndpointIp())
+                        .equals(requireConfig().dataAddress())
                 && joined.endpoints.values().stream()
                         .flatMap(each -> each.addresses().stream())
                         .noneMatch(each -> each.address().equals(address));
@@ -1119,8 +1125,9 @@ public final class ClusterNetworks implements AutoCloseable {
 
     // ---- what containers know of services
 
-    private Client note(OverlayNetwork network, Endpoint endpoint, NetworkNamespace container) {
-        Client client = clients.computeIfAbsent(endpoint.container(), _ -> new Client(container));
+    private OverlayContainer trackContainer(
+            OverlayNetwork network, OverlayEndpoint endpoint, NetworkNamespace container) {
+        OverlayContainer client = clients.computeIfAbsent(endpoint.container(), _ -> new OverlayContainer(container));
         if (network.ingress()) {
             client.ingress = endpoint.addresses().getFirst().address();
         } else {
@@ -1133,7 +1140,7 @@ public final class ClusterNetworks implements AutoCloseable {
     private void attach(String container) throws IOException {
         ServiceNetwork.Attachment attachment;
         synchronized (this) {
-            Client client = clients.get(container);
+            OverlayContainer client = clients.get(container);
             if (client == null || client.adopted || container.equals(BALANCER)) {
                 return;
             }
@@ -1157,9 +1164,9 @@ public final class ClusterNetworks implements AutoCloseable {
         }
     }
 
-    private void afterwards(int millis, Runnable work) {
-        if (!later.isShutdown()) {
-            var _ = later.schedule(work, millis, TimeUnit.MILLISECONDS);
+    private void schedule(int millis, Runnable work) {
+        if (!scheduler.isShutdown()) {
+            var _ = scheduler.schedule(work, millis, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -1168,7 +1175,7 @@ public final class ClusterNetworks implements AutoCloseable {
     }
 
     private void whenSettled(String what, Work work) {
-        var _ = later.schedule(
+        var _ = scheduler.schedule(
                 () -> {
                     try {
                         work.run();
@@ -1181,14 +1188,14 @@ public final class ClusterNetworks implements AutoCloseable {
     }
 
     /** Returns the MAC address that all nodes derive from an IPv4 address. */
-    public static String hardware(InetAddress address) {
+    public static String macAddress(InetAddress address) {
         return "02:42:" + HexFormat.ofDelimiter(":").formatHex(address.getAddress());
     }
 
     /** Stops this process's threads and sockets; the kernel state keeps working. */
     @Override
     public synchronized void close() throws IOException {
-        later.shutdownNow();
+        scheduler.shutdownNow();
         hosts.close();
         if (gossip != null) {
             gossip.close();

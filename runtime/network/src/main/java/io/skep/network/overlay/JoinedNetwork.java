@@ -23,36 +23,36 @@ final class JoinedNetwork {
      *     continue
      * @param confirmed whether the current gossip instance reported it, rather than the one before an address change
      */
-    record Told<T>(String owner, T value, boolean orphaned, boolean confirmed) {
-        Told(String owner, T value) {
+    record RemoteEntry<T>(String owner, T value, boolean orphaned, boolean confirmed) {
+        RemoteEntry(String owner, T value) {
             this(owner, value, false, true);
         }
 
-        Told<T> orphan() {
-            return new Told<>(owner, value, true, confirmed);
+        RemoteEntry<T> orphan() {
+            return new RemoteEntry<>(owner, value, true, confirmed);
         }
 
-        Told<T> unconfirmed() {
-            return new Told<>(owner, value, orphaned, false);
+        RemoteEntry<T> unconfirmed() {
+            return new RemoteEntry<>(owner, value, orphaned, false);
         }
     }
 
     final OverlayNetwork network;
 
     /** The places of this node's containers, by id. */
-    final Map<String, Endpoint> endpoints = new HashMap<>();
+    final Map<String, OverlayEndpoint> endpoints = new HashMap<>();
 
     /** What others were told of them. */
     final Map<String, EndpointRecord> own = new HashMap<>();
 
     /** Where those at this node are at the bridge to the outside; only in the ingress network. */
-    final Map<String, InetAddress> outside = new HashMap<>();
+    final Map<String, InetAddress> gatewayBridgeAddresses = new HashMap<>();
 
     /** Where the containers of other nodes are, by the ids of their places. */
-    final Map<String, Told<PeerRecord>> peers = new HashMap<>();
+    final Map<String, RemoteEntry<PeerRecord>> peers = new HashMap<>();
 
     /** What these are called and serve. */
-    final Map<String, Told<EndpointRecord>> records = new HashMap<>();
+    final Map<String, RemoteEntry<EndpointRecord>> records = new HashMap<>();
 
     /** The kernel's part; null until it is there. */
     @Nullable
@@ -61,7 +61,7 @@ final class JoinedNetwork {
     /** Addresses in the kernel that no record explained at the last look. */
     Set<InetAddress> unexplained = Set.of();
 
-    private @Nullable NetworkNames names;
+    private @Nullable OverlayDnsRecords names;
 
     JoinedNetwork(OverlayNetwork network) {
         this.network = network;
@@ -74,43 +74,46 @@ final class JoinedNetwork {
     }
 
     /** Visits each record with its endpoint id. */
-    void eachRecord(BiConsumer<String, EndpointRecord> each) {
+    void forEachRecord(BiConsumer<String, EndpointRecord> each) {
         records.forEach((endpoint, told) -> each.accept(endpoint, told.value()));
         own.forEach(each);
     }
 
     /** Whether the daemon that gossiped an endpoint is down. */
     boolean isOrphaned(String endpoint) {
-        Told<EndpointRecord> told = records.get(endpoint);
+        RemoteEntry<EndpointRecord> told = records.get(endpoint);
         return told != null && told.orphaned();
     }
 
     List<EndpointRecord> orphanedRecords() {
-        return records.values().stream().filter(Told::orphaned).map(Told::value).toList();
+        return records.values().stream()
+                .filter(RemoteEntry::orphaned)
+                .map(RemoteEntry::value)
+                .toList();
     }
 
     /** Whether a container of another node has the address that this record names. */
-    boolean isAt(String endpoint, PeerRecord record) {
-        Told<PeerRecord> peer = peers.get(endpoint);
+    boolean hasSameAddress(String endpoint, PeerRecord record) {
+        RemoteEntry<PeerRecord> peer = peers.get(endpoint);
         return peer != null && peer.value().getEndpointIp().equals(record.getEndpointIp());
     }
 
     /** Returns the host that a container of another node is on. */
     Optional<InetAddress> host(String endpoint) {
-        Told<PeerRecord> peer = peers.get(endpoint);
+        RemoteEntry<PeerRecord> peer = peers.get(endpoint);
         return peer == null
                 ? Optional.empty()
-                : NetworkNames.address(peer.value().getTunnelEndpointIp());
+                : OverlayDnsRecords.address(peer.value().getTunnelEndpointIp());
     }
 
-    void changed() {
+    void invalidateNames() {
         names = null;
     }
 
     /** Returns the DNS records, rebuilt lazily after a change. */
-    NetworkNames names() {
+    OverlayDnsRecords names() {
         if (names == null) {
-            names = new NetworkNames(network, network.ingress() ? List.of() : namedRecords());
+            names = new OverlayDnsRecords(network, network.ingress() ? List.of() : namedRecords());
         }
         return names;
     }

@@ -1,12 +1,12 @@
 package io.skep.network.overlay;
 
 import io.skep.network.kernel.Bridges;
-import io.skep.network.kernel.Differences;
-import io.skep.network.kernel.Inventory;
 import io.skep.network.kernel.Netlink;
+import io.skep.network.kernel.NetworkDiff;
+import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.kernel.Tunnels;
+import io.skep.network.kernel.VxlanLinks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -47,7 +47,7 @@ final class OverlayLinks implements AutoCloseable {
     private final int[] tunnels;
 
     /** Where the addresses of other hosts are, as the kernel was told. */
-    private final Map<InetAddress, Tunnels.Peer> peers = new HashMap<>();
+    private final Map<InetAddress, VxlanLinks.Peer> peers = new HashMap<>();
 
     private OverlayLinks(
             NetworkNamespace host, Path file, String mark, OverlayNetwork network, int port, int mtu, boolean six)
@@ -76,7 +76,7 @@ final class OverlayLinks implements AutoCloseable {
     static OverlayLinks open(
             NetworkNamespace host, Path file, String mark, OverlayNetwork network, int port, int mtu, boolean six)
             throws IOException {
-        boolean there = NetworkNamespace.isAt(file);
+        boolean there = NetworkNamespace.existsAt(file);
         if (!there) {
             NetworkNamespace.create(file);
         }
@@ -84,7 +84,7 @@ final class OverlayLinks implements AutoCloseable {
         boolean done = false;
         try {
             links = new OverlayLinks(host, file, mark, network, port, mtu, six);
-            links.make();
+            links.ensure();
             done = true;
             return links;
         } finally {
@@ -97,20 +97,20 @@ final class OverlayLinks implements AutoCloseable {
         }
     }
 
-    private synchronized void make() throws IOException {
+    private synchronized void ensure() throws IOException {
         host.run(() -> {
             try (Netlink ofHost = Netlink.open()) {
                 ofHost.monitorNamespace(file);
             }
             return true;
         });
-        bridges.forward(true);
+        bridges.enableForwarding(true);
         for (int i = 0; i < tunnels.length; i++) {
-            bridges.make("br" + i, network.segments().get(i).gateways(), mtu, true);
+            bridges.ensure("br" + i, network.segments().get(i).gateways(), mtu, true);
             Optional<Netlink.Link> tunnel = netlink.link("vxlan" + i);
             if (tunnel.isPresent()) {
                 tunnels[i] = tunnel.get().index();
-                for (Tunnels.Peer peer : Tunnels.peers(netlink, tunnels[i])) {
+                for (VxlanLinks.Peer peer : VxlanLinks.peers(netlink, tunnels[i])) {
                     peers.put(peer.address(), peer);
                 }
             }
@@ -125,19 +125,19 @@ final class OverlayLinks implements AutoCloseable {
     private synchronized void replaceTunnel(int segment) throws IOException {
         String name = "vxlan" + segment;
         int bridge = netlink.require("br" + segment).index();
-        int identifier = network.segments().get(segment).identifier();
+        int identifier = network.segments().get(segment).vni();
         netlink.delete(name);
-        Tunnels.add(host, inside, name, bridge, identifier, port, mtu, six, network.encrypted());
+        VxlanLinks.add(host, inside, name, bridge, identifier, port, mtu, six, network.encrypted());
         tunnels[segment] = netlink.require(name).index();
         if (network.encrypted()) {
-            netlink.alias(tunnels[segment], ENCRYPTED);
+            netlink.setAlias(tunnels[segment], ENCRYPTED);
         }
-        for (Tunnels.Peer peer : peers(segment)) {
-            Tunnels.put(netlink, tunnels[segment], peer);
+        for (VxlanLinks.Peer peer : peers(segment)) {
+            VxlanLinks.put(netlink, tunnels[segment], peer);
         }
     }
 
-    private Set<Tunnels.Peer> peers(int segment) {
+    private Set<VxlanLinks.Peer> peers(int segment) {
         return peers.values().stream()
                 .filter(each -> network.segments().get(segment).contains(each.address()))
                 .collect(Collectors.toSet());
@@ -154,40 +154,40 @@ final class OverlayLinks implements AutoCloseable {
      * @param link name of the end in the container
      * @param addresses in the network, with its prefixes
      */
-    void plug(NetworkNamespace container, String hostLink, String link, String hardware, List<Subnet> addresses)
+    void addVeth(NetworkNamespace container, String hostLink, String link, String hardware, List<Subnet> addresses)
             throws IOException {
         int own = segment(addresses.getFirst().address());
         for (Subnet address : addresses) {
-            forget(address.address());
+            removePeer(address.address());
         }
-        bridges.plug(container, cable(own, hostLink, link, hardware, addresses));
+        bridges.addVeth(container, vethPair(own, hostLink, link, hardware, addresses));
         container.run(() -> {
             try (Netlink inContainer = Netlink.open()) {
                 int index = inContainer.require(link).index();
-                for (Way way : ways(own, addresses)) {
-                    Tunnels.addRoute(inContainer, way.destination(), way.gateway(), index);
+                for (SegmentRoute way : segmentRoutes(own, addresses)) {
+                    VxlanLinks.addRoute(inContainer, way.destination(), way.gateway(), index);
                 }
             }
             return true;
         });
     }
 
-    private Bridges.Cable cable(int own, String hostLink, String link, String hardware, List<Subnet> addresses) {
-        return new Bridges.Cable("br" + own, hostLink, link, hardware, addresses, false, mtu);
+    private Bridges.VethPair vethPair(int own, String hostLink, String link, String hardware, List<Subnet> addresses) {
+        return new Bridges.VethPair("br" + own, hostLink, link, hardware, addresses, false, mtu);
     }
 
-    private record Way(Subnet destination, InetAddress gateway) {}
+    private record SegmentRoute(Subnet destination, InetAddress gateway) {}
 
     /** Returns how a container in one segment gets to the others. */
-    private List<Way> ways(int own, List<Subnet> addresses) {
-        List<Way> ways = new ArrayList<>();
+    private List<SegmentRoute> segmentRoutes(int own, List<Subnet> addresses) {
+        List<SegmentRoute> ways = new ArrayList<>();
         for (int i = 0; i < network.segments().size(); i++) {
             for (Subnet other :
                     i == own ? List.<Subnet>of() : network.segments().get(i).gateways()) {
                 for (Subnet gateway : network.segments().get(own).gateways()) {
                     if (gateway.isIpv4() == other.isIpv4()
                             && addresses.stream().anyMatch(each -> each.isIpv4() == other.isIpv4())) {
-                        ways.add(new Way(other, gateway.address()));
+                        ways.add(new SegmentRoute(other, gateway.address()));
                     }
                 }
             }
@@ -196,11 +196,11 @@ final class OverlayLinks implements AutoCloseable {
     }
 
     /** Compares the kernel's state with the one for these containers, and restores the part outside of them. */
-    void compare(Differences differences, Map<Endpoint, NetworkNamespace> containers) throws IOException {
+    void compare(NetworkDiff differences, Map<OverlayEndpoint, NetworkNamespace> containers) throws IOException {
         String where = "network " + network.name();
-        if (!NetworkNamespace.isAt(file)) {
+        if (!NetworkNamespace.existsAt(file)) {
             differences.add(
-                    where, "network namespace is missing on this node (" + file + ")", Differences.RESTART_ENGINE);
+                    where, "network namespace is missing on this node (" + file + ")", NetworkDiff.RESTART_ENGINE);
             return;
         }
         for (int i = 0; i < tunnels.length; i++) {
@@ -212,53 +212,53 @@ final class OverlayLinks implements AutoCloseable {
                     () -> compareTunnel(differences, where, segment),
                     () -> replaceTunnel(segment));
         }
-        for (Map.Entry<Endpoint, NetworkNamespace> container : containers.entrySet()) {
-            Endpoint at = container.getKey();
+        for (Map.Entry<OverlayEndpoint, NetworkNamespace> container : containers.entrySet()) {
+            OverlayEndpoint at = container.getKey();
             bridges.reconcile(
                     differences,
                     differences.container(at.container()) + " in " + where,
-                    cable(at),
-                    () -> plug(container.getValue(), at.hostLink(), at.link(), at.hardware(), at.addresses()));
+                    vethPair(at),
+                    () -> addVeth(container.getValue(), at.hostLink(), at.link(), at.macAddress(), at.addresses()));
         }
         if (!differences.isRepairing()) {
             compareRest(differences, where, containers);
         }
     }
 
-    private synchronized void compareTunnel(Differences differences, String where, int segment) throws IOException {
-        Inventory there = differences.inventory(inside);
-        if (there.comparePort(differences, where, "vxlan" + segment, "br" + segment, Differences.RESTART_ENGINE)) {
-            Tunnels.compare(differences, where, netlink, tunnels[segment], peers(segment));
+    private synchronized void compareTunnel(NetworkDiff differences, String where, int segment) throws IOException {
+        NetworkInventory there = differences.inventory(inside);
+        if (there.comparePort(differences, where, "vxlan" + segment, "br" + segment, NetworkDiff.RESTART_ENGINE)) {
+            VxlanLinks.compare(differences, where, netlink, tunnels[segment], peers(segment));
         }
     }
 
-    private Bridges.Cable cable(Endpoint endpoint) throws IOException {
+    private Bridges.VethPair vethPair(OverlayEndpoint endpoint) throws IOException {
         int own = segment(endpoint.addresses().getFirst().address());
-        return cable(own, endpoint.hostLink(), endpoint.link(), endpoint.hardware(), endpoint.addresses());
+        return vethPair(own, endpoint.hostLink(), endpoint.link(), endpoint.macAddress(), endpoint.addresses());
     }
 
     /** Reports what is never repaired: the inside of containers, and links of others. */
-    private void compareRest(Differences differences, String where, Map<Endpoint, NetworkNamespace> containers)
+    private void compareRest(NetworkDiff differences, String where, Map<OverlayEndpoint, NetworkNamespace> containers)
             throws IOException {
-        Inventory there = differences.inventory(inside);
+        NetworkInventory there = differences.inventory(inside);
         Set<String> links = new HashSet<>(Set.of("lo"));
         for (int i = 0; i < tunnels.length; i++) {
             links.add("br" + i);
             links.add("vxlan" + i);
         }
-        for (Map.Entry<Endpoint, NetworkNamespace> container : containers.entrySet()) {
-            Endpoint endpoint = container.getKey();
+        for (Map.Entry<OverlayEndpoint, NetworkNamespace> container : containers.entrySet()) {
+            OverlayEndpoint endpoint = container.getKey();
             int own = segment(endpoint.addresses().getFirst().address());
             links.add(endpoint.hostLink());
             String who = differences.container(endpoint.container()) + " in " + where;
-            Inventory inContainer = Inventory.of(container.getValue());
-            inContainer.compareContainerEnd(differences, who, cable(endpoint));
-            for (Way way : ways(own, endpoint.addresses())) {
+            NetworkInventory inContainer = NetworkInventory.of(container.getValue());
+            inContainer.compareContainerEnd(differences, who, vethPair(endpoint));
+            for (SegmentRoute way : segmentRoutes(own, endpoint.addresses())) {
                 if (!inContainer.routes(way.destination(), way.gateway())) {
                     differences.add(
                             who,
                             "route to " + way.destination().network() + " is missing",
-                            Differences.RESTART_CONTAINER);
+                            NetworkDiff.RESTART_CONTAINER);
                 }
             }
         }
@@ -267,18 +267,18 @@ final class OverlayLinks implements AutoCloseable {
                 differences.add(
                         where,
                         "interface " + link.name() + " is stale: no container uses it",
-                        Differences.RESTART_ENGINE);
+                        NetworkDiff.RESTART_ENGINE);
             }
         }
     }
 
     /** Deletes a veth pair, if it exists. */
-    void unplug(String hostLink) throws IOException {
-        bridges.unplug(hostLink);
+    void deleteVeth(String hostLink) throws IOException {
+        bridges.deleteVeth(hostLink);
     }
 
     /** Deletes all veth pairs except these. */
-    void unplugOthers(Set<String> hostLinks) throws IOException {
+    void deleteOtherVeths(Set<String> hostLinks) throws IOException {
         Set<String> kept = new HashSet<>(hostLinks);
         for (int i = 0; i < network.segments().size(); i++) {
             kept.add("br" + i);
@@ -298,41 +298,41 @@ final class OverlayLinks implements AutoCloseable {
     // ---- containers of other hosts
 
     /** Adds or replaces a remote peer. */
-    synchronized void put(Tunnels.Peer peer) throws IOException {
-        Tunnels.Peer before = peers.get(peer.address());
+    synchronized void putPeer(VxlanLinks.Peer peer) throws IOException {
+        VxlanLinks.Peer before = peers.get(peer.address());
         if (peer.equals(before)) {
             return;
         }
-        if (before != null && !before.hardware().equals(peer.hardware())) {
-            forget(peer.address());
+        if (before != null && !before.macAddress().equals(peer.macAddress())) {
+            removePeer(peer.address());
         }
-        Tunnels.put(netlink, tunnels[segment(peer.address())], peer);
+        VxlanLinks.put(netlink, tunnels[segment(peer.address())], peer);
         // The kernel has one host for a MAC address.
-        peers.replaceAll((address, other) -> other.hardware().equals(peer.hardware())
-                ? new Tunnels.Peer(address, peer.hardware(), peer.end())
+        peers.replaceAll((address, other) -> other.macAddress().equals(peer.macAddress())
+                ? new VxlanLinks.Peer(address, peer.macAddress(), peer.vtep())
                 : other);
         peers.put(peer.address(), peer);
     }
 
     /** Forgets an address of another host; it is no error when none is known. */
-    synchronized void forget(InetAddress address) throws IOException {
-        Tunnels.Peer peer = peers.remove(address);
+    synchronized void removePeer(InetAddress address) throws IOException {
+        VxlanLinks.Peer peer = peers.remove(address);
         if (peer != null) {
             // A container has one link for all its addresses.
             boolean last =
-                    peers.values().stream().noneMatch(each -> each.hardware().equals(peer.hardware()));
-            Tunnels.remove(netlink, tunnels[segment(address)], peer, last);
+                    peers.values().stream().noneMatch(each -> each.macAddress().equals(peer.macAddress()));
+            VxlanLinks.remove(netlink, tunnels[segment(address)], peer, last);
         }
     }
 
     /** Returns the addresses of other hosts that are known, also those that an engine before this one knew. */
-    synchronized Set<InetAddress> known() {
+    synchronized Set<InetAddress> peerAddresses() {
         return Set.copyOf(peers.keySet());
     }
 
     /** Returns the VTEPs of the peers in the kernel. */
-    synchronized Set<InetAddress> ends() {
-        return peers.values().stream().map(Tunnels.Peer::end).collect(Collectors.toSet());
+    synchronized Set<InetAddress> vteps() {
+        return peers.values().stream().map(VxlanLinks.Peer::vtep).collect(Collectors.toSet());
     }
 
     /** Deletes the network from this host. */
@@ -343,7 +343,7 @@ final class OverlayLinks implements AutoCloseable {
 
     /** Deletes the namespace of any overlay network. */
     static void delete(Path file) throws IOException {
-        if (NetworkNamespace.isAt(file)) {
+        if (NetworkNamespace.existsAt(file)) {
             // A namespace ends some time later, and until then no other tunnel could have the same identifier.
             NetworkNamespace.at(file).run(() -> {
                 try (Netlink netlink = Netlink.open()) {

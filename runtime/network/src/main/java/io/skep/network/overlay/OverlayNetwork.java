@@ -21,11 +21,11 @@ public record OverlayNetwork(
     }
 
     /** Returns a node-local network, whose containers communicate over the LAN. Only their names are gossiped. */
-    public static OverlayNetwork ofNodes(String id, String name) {
+    public static OverlayNetwork nodeLocal(String id, String name) {
         return new OverlayNetwork(id, name, List.of(), 0, false, false, false);
     }
 
-    boolean isOfNodes() {
+    boolean isNodeLocal() {
         return segments.isEmpty();
     }
 
@@ -38,7 +38,7 @@ public record OverlayNetwork(
      * Returns the IPv6 address that stands for an IPv4 address in the subnet of another IPv6 address, such as
      * fd00::ffff:a00:105 for 10.0.1.5; nothing when that subnet is too small.
      */
-    Optional<InetAddress> inIpv6(InetAddress address, InetAddress neighbour) {
+    Optional<InetAddress> mapToIpv6(InetAddress address, InetAddress neighbour) {
         return segments.stream()
                 .flatMap(each -> each.gateways().stream())
                 .filter(each -> !each.isIpv4() && each.length() <= IPV6_PREFIX_MAX && each.contains(neighbour))
@@ -49,10 +49,10 @@ public record OverlayNetwork(
     /**
      * A layer 2 segment that spans the hosts.
      *
-     * @param identifier VXLAN network identifier (VNI)
+     * @param vni VXLAN network identifier (VNI)
      * @param gateways gateway addresses, the same on every host, with their prefix lengths, IPv4 first
      */
-    public record Segment(int identifier, List<Subnet> gateways) {
+    public record Segment(int vni, List<Subnet> gateways) {
         public Segment {
             gateways = List.copyOf(gateways);
         }

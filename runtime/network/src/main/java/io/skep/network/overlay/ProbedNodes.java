@@ -4,7 +4,7 @@ import io.skep.gossip.Gossip;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.overlay.JoinedNetwork.Told;
+import io.skep.network.overlay.JoinedNetwork.RemoteEntry;
 import io.skep.network.probe.ProbeTargets;
 import io.skep.network.service.KernelServiceNetwork;
 import java.net.InetAddress;
@@ -29,15 +29,19 @@ final class ProbedNodes {
      * @param balancer file of this node's namespace in the ingress network
      */
     static Optional<ProbeTargets> of(
-            ClusterPlace place, int dataPort, KnownServices known, @Nullable JoinedNetwork ingress, Path balancer) {
-        if (place.keys().isEmpty()) {
+            NodeNetworkConfig config,
+            int dataPort,
+            ServiceBindings known,
+            @Nullable JoinedNetwork ingress,
+            Path balancer) {
+        if (config.keys().isEmpty()) {
             return Optional.empty();
         }
         Map<String, List<InetAddress>> addresses = new HashMap<>();
         Map<String, InetAddress> ends = new HashMap<>();
         if (ingress != null) {
             ingress.peers.forEach((endpoint, peer) -> {
-                Told<EndpointRecord> record = ingress.records.get(endpoint);
+                RemoteEntry<EndpointRecord> record = ingress.records.get(endpoint);
                 List<InetAddress> some = addresses.computeIfAbsent(peer.owner(), _ -> new ArrayList<>());
                 if (some.size() < ADDRESSES_MAX
                         && (record == null || record.value().getServiceId().isEmpty())) {
@@ -49,7 +53,7 @@ final class ProbedNodes {
         List<ProbeTargets.Member> members = new ArrayList<>();
         for (Gossip.Member member : known.members().values()) {
             InetAddress end = ends.get(member.name());
-            if (!member.address().equals(place.advertised())) {
+            if (!member.address().equals(config.advertised())) {
                 members.add(new ProbeTargets.Member(
                         member.address(),
                         addresses.getOrDefault(member.name(), List.of()),
@@ -57,6 +61,6 @@ final class ProbedNodes {
             }
         }
         return Optional.of(new ProbeTargets(
-                place.keys(), dataPort, ingress == null ? null : NetworkNamespace.at(balancer), members));
+                config.keys(), dataPort, ingress == null ? null : NetworkNamespace.at(balancer), members));
     }
 }

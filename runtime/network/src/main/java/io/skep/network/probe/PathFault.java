@@ -27,7 +27,7 @@ record PathFault(NodeCondition condition, boolean certain) {
     static Optional<PathFault> of(Peer peer, Replies replies, int dataPort) {
         boolean hostIsUp = Stream.of(
                         replies.host(), replies.manager(), replies.gossipTcp(), replies.gossipUdp(), replies.overlay())
-                .anyMatch(Reply::showsHost);
+                .anyMatch(Reply::provesHostIsUp);
         boolean daemonAnswers = replies.gossipTcp() == Reply.ANSWERED || replies.gossipUdp() == Reply.ANSWERED;
         boolean rejected = replies.gossipTcp() == Reply.REFUSED;
         boolean certain = hostIsUp && (daemonAnswers || !rejected);

@@ -2,7 +2,7 @@ package io.skep.network.probe;
 
 import io.skep.gossip.GossipNode;
 import io.skep.gossip.GossipPing;
-import io.skep.network.kernel.HostEcho;
+import io.skep.network.kernel.IcmpPinger;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -48,7 +48,7 @@ final class PathProbe {
         ANSWERED;
 
         /** Whether the other host sent something. */
-        boolean showsHost() {
+        boolean provesHostIsUp() {
             return this != SKIPPED && this != NONE;
         }
     }
@@ -107,15 +107,15 @@ final class PathProbe {
         if (anyOf.isEmpty()) {
             return Reply.SKIPPED;
         }
-        try (HostEcho echo = new HostEcho(from)) {
+        try (IcmpPinger echo = new IcmpPinger(from)) {
             for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
                 for (InetAddress address : anyOf) {
-                    echo.ask(address);
+                    echo.ping(address);
                 }
                 long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ATTEMPT_MILLIS);
                 do {
                     Thread.sleep(POLL_MILLIS);
-                    if (!echo.answers().isEmpty()) {
+                    if (!echo.replies().isEmpty()) {
                         return Reply.ANSWERED;
                     }
                 } while (System.nanoTime() < end);

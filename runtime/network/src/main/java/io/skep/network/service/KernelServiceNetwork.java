@@ -1,8 +1,8 @@
 package io.skep.network.service;
 
 import io.skep.common.NodeConditions;
-import io.skep.network.kernel.FilterComparison;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.PortReservations;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Implements service load balancing with nftables: virtual IPs in each container, and ingress ports on the host. */
 public final class KernelServiceNetwork implements ServiceNetwork {
     /** Links of the host that published ports lead through. */
-    public static final List<String> LINKS = List.of(RoutingMesh.LINK, StockTasks.LINK);
+    public static final List<String> LINKS = List.of(RoutingMesh.LINK, IngressGateway.LINK);
 
     /** What comes when it is closed, such as the end of a container, is for the next engine. */
     private final ExecutorService executor = new ThreadPoolExecutor(
@@ -31,8 +31,8 @@ public final class KernelServiceNetwork implements ServiceNetwork {
             Thread.ofPlatform().name("services").daemon().factory(),
             new ThreadPoolExecutor.DiscardPolicy());
 
-    private final ServiceAddresses addresses = new ServiceAddresses(false, executor);
-    private final ServiceAddresses addressesOfIpv6 = new ServiceAddresses(true, executor);
+    private final VipLoadBalancer addresses = new VipLoadBalancer(false, executor);
+    private final VipLoadBalancer addressesOfIpv6 = new VipLoadBalancer(true, executor);
     private final RoutingMesh mesh;
 
     /** @param reservations of the ports of the host that this engine has */
@@ -60,16 +60,16 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     }
 
     @Override
-    public void service(String network, InetAddress address, Collection<Backend> backends) {
-        ofKind(address).put(network, address, backends);
+    public void putService(String network, InetAddress address, Collection<Backend> backends) {
+        forFamily(address).put(network, address, backends);
     }
 
     @Override
     public void removeService(String network, InetAddress address) {
-        ofKind(address).remove(network, address);
+        forFamily(address).remove(network, address);
     }
 
-    private ServiceAddresses ofKind(InetAddress address) {
+    private VipLoadBalancer forFamily(InetAddress address) {
         return address.getAddress().length == 4 ? addresses : addressesOfIpv6;
     }
 
@@ -99,7 +99,7 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     }
 
     @Override
-    public void compare(FilterComparison comparison) throws IOException {
+    public void compare(NftablesComparison comparison) throws IOException {
         // What is inside a container is never repaired.
         if (!comparison.differences().isRepairing()) {
             addresses.compare(comparison);
@@ -109,19 +109,19 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     }
 
     @Override
-    public void silent(@Nullable String network, Set<InetAddress> tasks) {
+    public void markUnreachable(@Nullable String network, Set<InetAddress> tasks) {
         executor.execute(() -> {
             if (network == null) {
-                mesh.endUnanswered(tasks);
+                mesh.deleteUnreplied(tasks);
             } else {
-                addresses.endUnanswered(network, tasks);
-                addressesOfIpv6.endUnanswered(network, tasks);
+                addresses.deleteUnreplied(network, tasks);
+                addressesOfIpv6.deleteUnreplied(network, tasks);
             }
         });
     }
 
     @Override
-    public void whenDone(Runnable work) {
+    public void whenApplied(Runnable work) {
         // Changes that were told are before it in the queue.
         executor.execute(work);
     }

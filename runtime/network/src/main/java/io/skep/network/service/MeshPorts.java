@@ -97,7 +97,7 @@ final class MeshPorts {
     void listen() throws IOException {
         for (List<Closeable> port : held.values()) {
             for (Closeable each : port) {
-                if (each instanceof PortReservations.Held reserved) {
+                if (each instanceof PortReservations.Reservation reserved) {
                     reserved.listen();
                 }
             }
@@ -114,9 +114,10 @@ final class MeshPorts {
 
     private List<Closeable> bind(Port port) throws IOException {
         int number = port.published();
-        List<Closeable> reserved = new ArrayList<>(reservations.hold(port.protocol(), List.of(ANY), number, number));
+        List<Closeable> reserved = new ArrayList<>(reservations.reserve(port.protocol(), List.of(ANY), number, number));
         try {
-            for (PortReservations.Held six : reservations.hold(port.protocol(), List.of(ANY_IPV6), number, number)) {
+            for (PortReservations.Reservation six :
+                    reservations.reserve(port.protocol(), List.of(ANY_IPV6), number, number)) {
                 reserved.add(six);
                 if (!port.protocol().equals("sctp")) {
                     // By the host's own rules, it gets from there to a task.

@@ -61,7 +61,7 @@ final class MeshRules {
              }
             """;
 
-    /** See {@link StockTasks} for the detour that these rules start and end. */
+    /** See {@link IngressGateway} for the detour that these rules start and end. */
     private static final String HAIRPIN = """
              chain hairpin {
               type filter hook prerouting priority -90;
@@ -82,15 +82,15 @@ final class MeshRules {
      * @param subnet of the gateway bridge
      */
     static String text(Ingress ingress, Subnet subnet) {
-        InetAddress end = ingress.tunnelEnd();
+        InetAddress end = ingress.vtep();
         // Tasks see this host's usual address, rather than its 127.0.0.1.
         String host = end.getAddress().length == 4 ? "snat to " + Subnet.text(end) : "masquerade";
         return (ingress.balancer() == null ? BASE : BASE + HAIRPIN)
                 .replace("LINK", RoutingMesh.LINK)
                 .replace("SUBNET", subnet.toString())
-                .replace("ALIASES", StockTasks.aliases(subnet).toString())
-                .replace("STOCK", StockTasks.LINK)
-                .replace("BALANCER", Subnet.text(StockTasks.BALANCER))
+                .replace("ALIASES", IngressGateway.aliases(subnet).toString())
+                .replace("STOCK", IngressGateway.LINK)
+                .replace("BALANCER", Subnet.text(IngressGateway.BALANCER))
                 .replace("PROBED", Subnet.text(RoutingMesh.hostAddress(end)))
                 .replace("MARK", "0x" + Integer.toHexString(RoutingMesh.HAIRPIN_MARK))
                 .replace("HOST", host)

@@ -29,7 +29,7 @@ final class NetfilterRequest {
      * @param resource the resource id, which batch begin and end messages need; otherwise 0
      */
     NetfilterRequest message(int type, int flags, int family, int resource) {
-        room(20);
+        ensureCapacity(20);
         start = buffer.position();
         buffer.putInt(0)
                 .putShort((short) type)
@@ -44,7 +44,7 @@ final class NetfilterRequest {
     }
 
     NetfilterRequest bytes(int type, byte[] value) {
-        room(value.length + 8);
+        ensureCapacity(value.length + 8);
         buffer.putShort((short) (4 + value.length)).putShort((short) type).put(value);
         while (buffer.position() % 4 != 0) {
             buffer.put((byte) 0);
@@ -58,7 +58,7 @@ final class NetfilterRequest {
     }
 
     /** Returns an integer in native byte order, as the kernel generates some values. */
-    static byte[] ofHost(int value) {
+    static byte[] nativeInt(int value) {
         return ByteBuffer.allocate(Integer.BYTES)
                 .order(ByteOrder.nativeOrder())
                 .putInt(value)
@@ -71,7 +71,7 @@ final class NetfilterRequest {
 
     /** Appends a nested attribute that contains whatever {@code inner} appends. */
     NetfilterRequest nest(int type, Runnable inner) {
-        room(4);
+        ensureCapacity(4);
         int at = buffer.position();
         buffer.putShort((short) 0).putShort((short) (type | NESTED));
         inner.run();
@@ -84,7 +84,7 @@ final class NetfilterRequest {
         return this;
     }
 
-    private void room(int bytes) {
+    private void ensureCapacity(int bytes) {
         if (buffer.remaining() < bytes) {
             int enough = Math.max(2 * buffer.capacity(), buffer.position() + bytes);
             buffer = ByteBuffer.allocate(enough).order(ByteOrder.nativeOrder()).put(buffer.flip());

@@ -41,7 +41,7 @@ final class NetfilterSocket implements AutoCloseable {
     void exchange(NetfilterRequest request, int last, Consumer<ByteBuffer> answers) throws IOException {
         byte[] bytes = request.toBytes();
         if (bytes.length > SEND_BYTES_USUAL) {
-            LinuxSockets.allowMessage(descriptor, bytes.length);
+            LinuxSockets.setSendBufferSize(descriptor, bytes.length);
         }
         LinuxSockets.send(descriptor, bytes);
         while (true) {

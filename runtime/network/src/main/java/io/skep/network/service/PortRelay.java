@@ -60,12 +60,13 @@ public final class PortRelay implements Closeable {
      * @param port its socket is the relay's from now on
      * @param target where it goes, as the host reaches it
      */
-    public PortRelay(NetworkNamespace host, PortReservations.Held port, InetSocketAddress target) throws IOException {
+    public PortRelay(NetworkNamespace host, PortReservations.Reservation port, InetSocketAddress target)
+            throws IOException {
         this.host = host;
         this.target = target;
-        int descriptor = port.giveSocket();
+        int descriptor = port.transferSocket();
         listening = port.protocol().equals("udp")
-                ? new PacketRelay(descriptor, LOOP.next(), CONNECTIONS_MAX, this::connectPackets)
+                ? new UdpRelay(descriptor, LOOP.next(), CONNECTIONS_MAX, this::connectUdp)
                 : listen(descriptor);
     }
 
@@ -78,7 +79,7 @@ public final class PortRelay implements Closeable {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel client) throws IOException {
-                        EpollRegistration.keep(client);
+                        EpollRegistration.keepRegistered(client);
                         accept(client);
                     }
                 })
@@ -89,7 +90,7 @@ public final class PortRelay implements Closeable {
         };
     }
 
-    private ChannelFuture connectPackets(ChannelHandler answers) {
+    private ChannelFuture connectUdp(ChannelHandler answers) {
         return new Bootstrap()
                 .group(LOOP)
                 .channelFactory(() -> socket(EpollDatagramChannel::new))
@@ -98,7 +99,7 @@ public final class PortRelay implements Closeable {
     }
 
     /** Changes the target for new connections. */
-    public void leadTo(InetSocketAddress next) {
+    public void setTarget(InetSocketAddress next) {
         target = next;
     }
 
@@ -129,9 +130,9 @@ public final class PortRelay implements Closeable {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel server) throws IOException {
-                        EpollRegistration.keep(server);
-                        server.pipeline().addLast(new Half(client));
-                        client.pipeline().addLast(new Half(server));
+                        EpollRegistration.keepRegistered(server);
+                        server.pipeline().addLast(new ForwardingHandler(client));
+                        client.pipeline().addLast(new ForwardingHandler(server));
                     }
                 })
                 .connect(target)
@@ -151,10 +152,10 @@ public final class PortRelay implements Closeable {
     }
 
     /** Forwards one direction of a connection, and reads again only after the previous write has completed. */
-    private static final class Half extends ChannelInboundHandlerAdapter {
+    private static final class ForwardingHandler extends ChannelInboundHandlerAdapter {
         private final Channel other;
 
-        Half(Channel other) {
+        ForwardingHandler(Channel other) {
             this.other = other;
         }
 

@@ -1,17 +1,17 @@
 package io.skep.network.service;
 
 import io.skep.common.NodeConditions;
-import io.skep.network.kernel.Differences;
-import io.skep.network.kernel.FilterComparison;
-import io.skep.network.kernel.HostTunnel;
+import io.skep.network.kernel.HostVxlanLink;
 import io.skep.network.kernel.Netlink;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.PortReservations;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.kernel.Tunnels;
-import io.skep.network.service.Connections.Translated;
+import io.skep.network.kernel.VxlanLinks;
+import io.skep.network.service.NatConnections.Filter;
 import io.skep.network.service.ServiceNetwork.Ingress;
-import io.skep.network.service.ServiceNetwork.Place;
+import io.skep.network.service.ServiceNetwork.Location;
 import io.skep.network.service.ServiceNetwork.Port;
 import io.skep.network.service.ServiceNetwork.Task;
 import java.io.IOException;
@@ -66,7 +66,7 @@ final class RoutingMesh {
     private static final String WHERE = "ingress ports";
 
     /** No network of a swarm has this one: managers count up from 4096. */
-    private static final int IDENTIFIER = 0xfffffe;
+    private static final int VNI = 0xfffffe;
 
     private static final int MTU = 1450;
     private static final int MTU_ENCRYPTED = 1424;
@@ -81,7 +81,7 @@ final class RoutingMesh {
 
     private static final int MARK_MASK = 0xf0000000;
 
-    /** Marks packets for the detour of {@link StockTasks}. No host has it: its address would be x.0.0.0. */
+    /** Marks packets for the detour of {@link IngressGateway}. No host has it: its address would be x.0.0.0. */
     static final int HAIRPIN_MARK = MARK;
 
     /** Replies from the tunnel and the balancer have sources that this host routes elsewhere. */
@@ -90,28 +90,33 @@ final class RoutingMesh {
     private static final int ZONE_MAX = 0xffff;
 
     /** Where the rules are by which answers go back to the host that a connection came from. */
-    private static final int ROUTES = 5170;
+    private static final int RULE_PRIORITY = 5170;
 
-    private record Published(String name, List<Port> ports, List<Task> tasks) {}
+    private record PublishedService(String name, List<Port> ports, List<Task> tasks) {}
 
     /** The state of the mesh while this node is on the ingress network. */
-    private static final class Joined {
+    private static final class IngressState {
         final Ingress ingress;
-        final FilterTable rules;
-        final @Nullable StockTasks stock;
+        final NftablesTable rules;
+        final @Nullable IngressGateway stock;
 
         /** Of the gateway bridge. */
         final Subnet subnet;
 
-        HostTunnel tunnel;
+        HostVxlanLink tunnel;
 
         /** What the kernel was given last. */
-        Wanted applied = new Wanted();
+        DesiredState applied = new DesiredState();
 
         /** Whether the kernel may lack anything, as after a start or a repair. */
         boolean unknown = true;
 
-        Joined(Ingress ingress, Subnet subnet, HostTunnel tunnel, FilterTable rules, @Nullable StockTasks stock) {
+        IngressState(
+                Ingress ingress,
+                Subnet subnet,
+                HostVxlanLink tunnel,
+                NftablesTable rules,
+                @Nullable IngressGateway stock) {
             this.ingress = ingress;
             this.subnet = subnet;
             this.tunnel = tunnel;
@@ -125,15 +130,15 @@ final class RoutingMesh {
     private final AtomicBoolean waiting = new AtomicBoolean();
 
     /** What was told; held for a moment only. */
-    private final Object told = new Object();
+    private final Object stateLock = new Object();
 
-    private final Map<String, Published> services = new TreeMap<>();
+    private final Map<String, PublishedService> services = new TreeMap<>();
     private Map<InetAddress, InetAddress> peers = Map.of();
 
     /** Held by who changes what is in the kernel. */
     private final ReentrantLock kernel = new ReentrantLock();
 
-    private @Nullable Joined joined;
+    private @Nullable IngressState joined;
     private final MeshPorts ports;
     private boolean retriesPorts;
     private Set<InetAddress> targets = Set.of();
@@ -145,35 +150,35 @@ final class RoutingMesh {
     }
 
     void publish(String service, String name, List<Port> ports, Collection<Task> tasks) {
-        Published now = new Published(name, List.copyOf(ports), List.copyOf(tasks));
-        synchronized (told) {
+        PublishedService now = new PublishedService(name, List.copyOf(ports), List.copyOf(tasks));
+        synchronized (stateLock) {
             if (now.equals(services.put(service, now))) {
                 return;
             }
         }
-        change();
+        scheduleUpdate();
     }
 
     void unpublish(String service) {
-        synchronized (told) {
+        synchronized (stateLock) {
             if (services.remove(service) == null) {
                 return;
             }
         }
-        change();
+        scheduleUpdate();
     }
 
     void peers(Map<InetAddress, InetAddress> advertised) {
-        synchronized (told) {
+        synchronized (stateLock) {
             if (peers.equals(advertised)) {
                 return;
             }
             peers = Map.copyOf(advertised);
         }
-        change();
+        scheduleUpdate();
     }
 
-    private void change() {
+    private void scheduleUpdate() {
         if (waiting.compareAndSet(false, true)) {
             executor.execute(() -> {
                 waiting.set(false);
@@ -189,20 +194,20 @@ final class RoutingMesh {
     void join(Ingress ingress) throws IOException {
         kernel.lock();
         try {
-            Joined before = joined;
+            IngressState before = joined;
             if (before != null && before.ingress.equals(ingress)) {
                 return;
             }
             Subnet subnet = subnet(ingress.bridge());
             NetworkNamespace balancer = ingress.balancer();
-            StockTasks stock = balancer == null
+            IngressGateway stock = balancer == null
                     ? null
-                    : new StockTasks(host, balancer, ingress.address().network(), subnet);
+                    : new IngressGateway(host, balancer, ingress.address().network(), subnet);
             if (stock != null) {
                 stock.connect();
             }
-            FilterTable rules = new FilterTable(host, "ip " + TABLE, MeshRules.text(ingress, subnet));
-            joined = new Joined(ingress, subnet, openTunnel(ingress), rules, stock);
+            NftablesTable rules = new NftablesTable(host, "ip " + TABLE, MeshRules.text(ingress, subnet));
+            joined = new IngressState(ingress, subnet, openTunnel(ingress), rules, stock);
             if (before != null) {
                 before.tunnel.close();
             }
@@ -212,16 +217,16 @@ final class RoutingMesh {
         }
     }
 
-    private HostTunnel openTunnel(Ingress ingress) throws IOException {
-        InetAddress end = ingress.tunnelEnd();
+    private HostVxlanLink openTunnel(Ingress ingress) throws IOException {
+        InetAddress end = ingress.vtep();
         List<Subnet> addresses = addresses(ingress);
-        return HostTunnel.open(
+        return HostVxlanLink.open(
                 host,
                 LINK,
-                new HostTunnel.Kind(
-                        IDENTIFIER,
+                new HostVxlanLink.Spec(
+                        VNI,
                         ingress.tunnelPort(),
-                        hardware(end),
+                        macAddress(end),
                         addresses.getFirst(),
                         ingress.encrypted() ? MTU_ENCRYPTED : MTU,
                         end.getAddress().length == 16),
@@ -233,22 +238,23 @@ final class RoutingMesh {
     private static List<Subnet> addresses(Ingress ingress) {
         return List.of(
                 new Subnet(
-                        behind(ingress.address().address()), ingress.address().length()),
-                new Subnet(hostAddress(ingress.tunnelEnd()), Byte.SIZE));
+                        meshAddress(ingress.address().address()),
+                        ingress.address().length()),
+                new Subnet(hostAddress(ingress.vtep()), Byte.SIZE));
     }
 
     void leave() throws IOException {
         kernel.lock();
         try {
-            Joined there = joined;
-            if (there != null) {
-                there.rules.remove();
-                for (int mark : there.tunnel.marks(ROUTES)) {
-                    there.tunnel.stopMarked(mark, ROUTES);
+            IngressState state = joined;
+            if (state != null) {
+                state.rules.remove();
+                for (int mark : state.tunnel.marks(RULE_PRIORITY)) {
+                    state.tunnel.deleteMarkedRoute(mark, RULE_PRIORITY);
                 }
-                there.tunnel.delete();
-                if (there.stock != null) {
-                    there.stock.disconnect();
+                state.tunnel.delete();
+                if (state.stock != null) {
+                    state.stock.disconnect();
                 }
             }
             close();
@@ -261,10 +267,10 @@ final class RoutingMesh {
     void close() throws IOException {
         kernel.lock();
         try {
-            Joined there = joined;
+            IngressState state = joined;
             joined = null;
-            if (there != null) {
-                there.tunnel.close();
+            if (state != null) {
+                state.tunnel.close();
             }
             ports.reserve(Map.of());
             targets = Set.of();
@@ -289,49 +295,49 @@ final class RoutingMesh {
     private void update() throws IOException {
         kernel.lock();
         try {
-            Joined there = joined;
-            if (there == null) {
+            IngressState state = joined;
+            if (state == null) {
                 return;
             }
-            Wanted all = wanted(there);
-            Set<Tunnels.Peer> known = there.tunnel.peers();
-            for (Tunnels.Peer each : all.peers()) {
-                if (there.unknown || !known.contains(each)) {
-                    there.tunnel.putHost(each.hardware(), each.end());
-                    there.tunnel.put(each.address(), each.hardware());
+            DesiredState all = desiredState(state);
+            Set<VxlanLinks.Peer> known = state.tunnel.peers();
+            for (VxlanLinks.Peer each : all.peers()) {
+                if (state.unknown || !known.contains(each)) {
+                    state.tunnel.putFdbEntry(each.macAddress(), each.vtep());
+                    state.tunnel.putNeighbor(each.address(), each.macAddress());
                 }
             }
-            Set<Integer> marks = there.tunnel.marks(ROUTES);
-            for (HostTunnel.MarkedRoute route : all.routes()) {
-                if (!marks.remove(route.mark()) || there.unknown) {
-                    there.tunnel.routeMarked(route, there.ingress.bridge(), ROUTES);
+            Set<Integer> marks = state.tunnel.marks(RULE_PRIORITY);
+            for (HostVxlanLink.MarkedRoute route : all.routes()) {
+                if (!marks.remove(route.mark()) || state.unknown) {
+                    state.tunnel.addMarkedRoute(route, state.ingress.bridge(), RULE_PRIORITY);
                 }
             }
-            there.rules.apply(all.rules());
-            Wanted before = there.unknown ? new Wanted() : there.applied;
-            Set<InetAddress> drained = without(there.applied.enabled(), all.enabled());
-            there.applied = all;
-            there.unknown = false;
+            state.rules.apply(all.rules());
+            DesiredState before = state.unknown ? new DesiredState() : state.applied;
+            Set<InetAddress> drained = without(state.applied.enabled(), all.enabled());
+            state.applied = all;
+            state.unknown = false;
             ports.listen();
             for (int mark : marks) {
-                there.tunnel.stopMarked(mark, ROUTES);
+                state.tunnel.deleteMarkedRoute(mark, RULE_PRIORITY);
             }
             Set<InetAddress> addresses = new HashSet<>();
             Set<String> hardware = new HashSet<>();
-            for (Tunnels.Peer each : all.peers()) {
+            for (VxlanLinks.Peer each : all.peers()) {
                 addresses.add(each.address());
-                hardware.add(each.hardware());
+                hardware.add(each.macAddress());
             }
-            for (Tunnels.Peer each : known) {
+            for (VxlanLinks.Peer each : known) {
                 if (!addresses.contains(each.address())) {
-                    there.tunnel.remove(each.address());
+                    state.tunnel.removeNeighbor(each.address());
                 }
-                if (!hardware.contains(each.hardware())) {
-                    there.tunnel.removeHost(each.hardware(), each.end());
+                if (!hardware.contains(each.macAddress())) {
+                    state.tunnel.removeFdbEntry(each.macAddress(), each.vtep());
                 }
             }
-            endStale(all.reached(), drained);
-            UdpFlows.adopt(host, without(all.udpPorts(), before.udpPorts()));
+            deleteStaleConnections(all.reached(), drained);
+            UdpFlows.deleteUntranslated(host, without(all.udpPorts(), before.udpPorts()));
         } finally {
             kernel.unlock();
         }
@@ -357,7 +363,7 @@ final class RoutingMesh {
         try {
             retriesPorts = false;
             if (ports.isConflictResolved()) {
-                change();
+                scheduleUpdate();
             } else {
                 retryPortsLater();
             }
@@ -374,17 +380,17 @@ final class RoutingMesh {
      * @param enabled the targets that get new connections
      * @param udpPorts published UDP ports that have an enabled task
      */
-    private record Wanted(
-            List<HostTunnel.MarkedRoute> routes,
-            FilterTable.Content rules,
-            Set<Tunnels.Peer> peers,
+    private record DesiredState(
+            List<HostVxlanLink.MarkedRoute> routes,
+            NftablesTable.Content rules,
+            Set<VxlanLinks.Peer> peers,
             Set<InetAddress> reached,
             Set<InetAddress> enabled,
             Set<Integer> udpPorts) {
-        Wanted() {
+        DesiredState() {
             this(
                     new ArrayList<>(),
-                    new FilterTable.Content(),
+                    new NftablesTable.Content(),
                     new HashSet<>(),
                     new HashSet<>(),
                     new HashSet<>(),
@@ -393,10 +399,10 @@ final class RoutingMesh {
     }
 
     /** Binds and releases host ports, and returns what follows for the kernel. */
-    private Wanted wanted(Joined there) throws IOException {
-        List<Published> all;
+    private DesiredState desiredState(IngressState state) throws IOException {
+        List<PublishedService> all;
         Map<InetAddress, InetAddress> hosts;
-        synchronized (told) {
+        synchronized (stateLock) {
             all = List.copyOf(services.values());
             hosts = peers;
         }
@@ -404,24 +410,25 @@ final class RoutingMesh {
         all.forEach(service -> service.ports().forEach(port -> names.put(port, service.name())));
         ports.reserve(names);
         retryPortsLater();
-        Wanted wanted = new Wanted();
-        if (there.stock != null) {
-            wanted.routes().add(new HostTunnel.MarkedRoute(HAIRPIN_MARK, StockTasks.LINK, StockTasks.BALANCER));
+        DesiredState wanted = new DesiredState();
+        if (state.stock != null) {
+            wanted.routes()
+                    .add(new HostVxlanLink.MarkedRoute(HAIRPIN_MARK, IngressGateway.LINK, IngressGateway.BALANCER));
         }
         for (InetAddress peer : hosts.keySet()) {
-            wanted.rules().element("hosts", hardware(peer), "0x" + Integer.toHexString(mark(peer)));
-            wanted.rules().element("zones", hardware(peer), Integer.toString(number(peer) & ZONE_MAX));
-            wanted.peers().add(new Tunnels.Peer(hostAddress(peer), hardware(peer), peer));
-            wanted.routes().add(new HostTunnel.MarkedRoute(mark(peer), LINK, hostAddress(peer)));
+            wanted.rules().element("hosts", macAddress(peer), "0x" + Integer.toHexString(mark(peer)));
+            wanted.rules().element("zones", macAddress(peer), Integer.toString(number(peer) & ZONE_MAX));
+            wanted.peers().add(new VxlanLinks.Peer(hostAddress(peer), macAddress(peer), peer));
+            wanted.routes().add(new HostVxlanLink.MarkedRoute(mark(peer), LINK, hostAddress(peer)));
         }
-        for (Published service : all) {
+        for (PublishedService service : all) {
             for (Port port : service.ports()) {
-                publish(port, service.tasks(), there.stock != null, wanted);
+                publish(port, service.tasks(), state.stock != null, wanted);
             }
             for (Task task : service.tasks()) {
-                if (task.place() instanceof Place.Peer(InetAddress end)) {
-                    InetAddress behind = behind(task.address());
-                    wanted.peers().add(new Tunnels.Peer(behind, hardware(end), end));
+                if (task.location() instanceof Location.SkepNode(InetAddress end)) {
+                    InetAddress behind = meshAddress(task.address());
+                    wanted.peers().add(new VxlanLinks.Peer(behind, macAddress(end), end));
                     for (InetAddress own : List.of(end, hosts.getOrDefault(end, end))) {
                         if (own.getAddress().length == 4) {
                             wanted.rules().element("returning", Subnet.text(own) + " . " + Subnet.text(behind), "");
@@ -434,12 +441,12 @@ final class RoutingMesh {
     }
 
     /** Compares the kernel with what it was given last; the host reconciler also repairs it. */
-    void compare(FilterComparison comparison) throws IOException {
-        Differences differences = comparison.differences();
+    void compare(NftablesComparison comparison) throws IOException {
+        NetworkDiff differences = comparison.differences();
         kernel.lock();
         try {
-            Joined there = joined;
-            if (there == null) {
+            IngressState state = joined;
+            if (state == null) {
                 if (differences.inventory(host).link(LINK).isPresent()) {
                     differences.add(
                             WHERE,
@@ -448,84 +455,84 @@ final class RoutingMesh {
                 }
                 return;
             }
-            StockTasks stock = there.stock;
+            IngressGateway stock = state.stock;
             if (stock != null) {
                 // First: the route of the hairpin mark depends on it.
                 differences.reconcile("ingress gateway", () -> stock.compare(comparison), stock::connect);
             }
-            differences.reconcile("routing mesh", () -> compare(comparison, there), () -> rebuild(there));
+            differences.reconcile("routing mesh", () -> compare(comparison, state), () -> rebuild(state));
         } finally {
             kernel.unlock();
         }
     }
 
-    private void compare(FilterComparison comparison, Joined there) throws IOException {
-        Differences differences = comparison.differences();
-        Wanted wanted = there.applied;
-        if (there.unknown) {
-            differences.add(WHERE, "the last routing mesh update failed", Differences.RESTART_ENGINE);
+    private void compare(NftablesComparison comparison, IngressState state) throws IOException {
+        NetworkDiff differences = comparison.differences();
+        DesiredState wanted = state.applied;
+        if (state.unknown) {
+            differences.add(WHERE, "the last routing mesh update failed", NetworkDiff.RESTART_ENGINE);
         }
         comparison.compare(
                 WHERE,
                 host,
                 "ip " + TABLE,
-                draft -> new FilterTable(draft, "ip " + TABLE, MeshRules.text(there.ingress, there.subnet))
+                draft -> new NftablesTable(draft, "ip " + TABLE, MeshRules.text(state.ingress, state.subnet))
                         .apply(wanted.rules()));
         if (differences
                 .inventory(host)
-                .compareLink(differences, WHERE, LINK, addresses(there.ingress), Differences.RESTART_ENGINE)) {
-            there.tunnel.compare(differences, WHERE, wanted.peers());
+                .compareLink(differences, WHERE, LINK, addresses(state.ingress), NetworkDiff.RESTART_ENGINE)) {
+            state.tunnel.compare(differences, WHERE, wanted.peers());
             differences.compareSysctl(host, WHERE, "ipv4/conf/" + LINK + "/route_localnet", "1");
             differences.compareSysctl(host, WHERE, "ipv4/conf/" + LINK + "/rp_filter", LOOSE_SOURCE_CHECK);
         }
-        Set<Integer> marks = there.tunnel.marks(ROUTES);
-        Map<Integer, InetAddress> gateways = there.tunnel.gatewaysByTable();
-        for (HostTunnel.MarkedRoute route : wanted.routes()) {
+        Set<Integer> marks = state.tunnel.marks(RULE_PRIORITY);
+        Map<Integer, InetAddress> gateways = state.tunnel.gatewaysByTable();
+        for (HostVxlanLink.MarkedRoute route : wanted.routes()) {
             String problem = route.mark() == HAIRPIN_MARK
                     ? "tasks cannot reach the published ports of tasks on this node"
                     : "no return route for connections through node " + Subnet.text(end(wanted, route));
             if (!marks.remove(route.mark())) {
-                differences.add(WHERE, problem + " (ip rule " + ROUTES + ")", Differences.RESTART_ENGINE);
+                differences.add(WHERE, problem + " (ip rule " + RULE_PRIORITY + ")", NetworkDiff.RESTART_ENGINE);
             } else if (!route.gateway().equals(gateways.get(route.mark()))) {
-                differences.add(WHERE, problem + " (ip route table " + route.mark() + ")", Differences.RESTART_ENGINE);
+                differences.add(WHERE, problem + " (ip route table " + route.mark() + ")", NetworkDiff.RESTART_ENGINE);
             }
         }
         for (int mark : marks) {
             differences.add(
                     WHERE,
-                    "stale routing rule (ip rule " + ROUTES + ", mark 0x" + Integer.toHexString(mark) + ")",
-                    Differences.RESTART_ENGINE);
+                    "stale routing rule (ip rule " + RULE_PRIORITY + ", mark 0x" + Integer.toHexString(mark) + ")",
+                    NetworkDiff.RESTART_ENGINE);
         }
     }
 
-    private static InetAddress end(Wanted wanted, HostTunnel.MarkedRoute route) {
+    private static InetAddress end(DesiredState wanted, HostVxlanLink.MarkedRoute route) {
         return wanted.peers().stream()
                 .filter(peer -> peer.address().equals(route.gateway()))
                 .findFirst()
                 .orElseThrow()
-                .end();
+                .vtep();
     }
 
     /** Writes everything again, whatever is left of it. */
-    private void rebuild(Joined there) throws IOException {
-        there.unknown = true;
-        there.rules.invalidate();
-        HostTunnel before = there.tunnel;
-        there.tunnel = openTunnel(there.ingress);
+    private void rebuild(IngressState state) throws IOException {
+        state.unknown = true;
+        state.rules.invalidate();
+        HostVxlanLink before = state.tunnel;
+        state.tunnel = openTunnel(state.ingress);
         before.close();
-        there.tunnel.removeOthers(there.applied.peers());
+        state.tunnel.removeOthers(state.applied.peers());
         update();
     }
 
-    private void publish(Port port, List<Task> tasks, boolean stockIsReached, Wanted wanted) {
-        FilterTable.Content rules = wanted.rules();
+    private void publish(Port port, List<Task> tasks, boolean hasGateway, DesiredState wanted) {
+        NftablesTable.Content rules = wanted.rules();
         List<String> targets = new ArrayList<>();
         for (Task task : tasks) {
-            InetAddress behind = behind(task.address());
+            InetAddress behind = meshAddress(task.address());
             InetAddress address;
             int number;
-            switch (task.place()) {
-                case Place.Here here -> {
+            switch (task.location()) {
+                case Location.Local here -> {
                     address = here.address();
                     number = port.target();
                     rules.element(
@@ -533,15 +540,15 @@ final class RoutingMesh {
                             Subnet.text(behind) + " . " + port.protocol() + " . " + port.published(),
                             Subnet.text(address) + " . " + number);
                 }
-                case Place.Peer peer -> {
+                case Location.SkepNode peer -> {
                     address = behind;
                     number = port.published();
                 }
-                case Place.Stock stock -> {
-                    if (!stockIsReached) {
+                case Location.DockerNode stock -> {
+                    if (!hasGateway) {
                         continue;
                     }
-                    address = StockTasks.behind(task.address());
+                    address = IngressGateway.meshAddress(task.address());
                     number = port.published();
                 }
             }
@@ -575,19 +582,19 @@ final class RoutingMesh {
      * Deletes the conntrack entries of tasks that are gone, and the unreplied ones of tasks that are about to stop. A
      * task that never got a SYN does not wait for its retransmission, which would then be refused.
      */
-    private void endStale(Set<InetAddress> reached, Set<InetAddress> drained) throws IOException {
-        List<Translated> stale = new ArrayList<>();
-        without(targets, reached).forEach(target -> stale.add(new Translated(null, target)));
-        drained.forEach(target -> stale.add(new Translated(null, target, true)));
+    private void deleteStaleConnections(Set<InetAddress> reached, Set<InetAddress> drained) throws IOException {
+        List<Filter> stale = new ArrayList<>();
+        without(targets, reached).forEach(target -> stale.add(new Filter(null, target)));
+        drained.forEach(target -> stale.add(new Filter(null, target, true)));
         targets = reached;
         end(stale);
     }
 
-    private void end(List<Translated> kinds) throws IOException {
+    private void end(List<Filter> kinds) throws IOException {
         if (!kinds.isEmpty()) {
             host.run(() -> {
                 try (NetfilterSocket socket = NetfilterSocket.open()) {
-                    Connections.end(socket, kinds);
+                    NatConnections.delete(socket, kinds);
                 }
                 return true;
             });
@@ -595,11 +602,11 @@ final class RoutingMesh {
     }
 
     /** Deletes unreplied conntrack entries for these tasks, so that retransmissions reach another task. */
-    void endUnanswered(Set<InetAddress> tasks) {
-        List<Translated> kinds = new ArrayList<>();
+    void deleteUnreplied(Set<InetAddress> tasks) {
+        List<Filter> kinds = new ArrayList<>();
         for (InetAddress task : tasks) {
-            kinds.add(new Translated(null, behind(task), true));
-            kinds.add(new Translated(null, StockTasks.behind(task), true));
+            kinds.add(new Filter(null, meshAddress(task), true));
+            kinds.add(new Filter(null, IngressGateway.meshAddress(task), true));
         }
         try {
             end(kinds);
@@ -610,15 +617,15 @@ final class RoutingMesh {
 
     /** Returns the address of a host in the tunnel. */
     static InetAddress hostAddress(InetAddress tunnelEnd) {
-        return behind(tunnelEnd, HOSTS);
+        return meshAddress(tunnelEnd, HOSTS);
     }
 
-    private static InetAddress behind(InetAddress ingress) {
-        return behind(ingress, BEHIND_TUNNEL);
+    private static InetAddress meshAddress(InetAddress ingress) {
+        return meshAddress(ingress, BEHIND_TUNNEL);
     }
 
     /** Maps an address into one of the reserved /8 ranges that the mesh uses. */
-    static InetAddress behind(InetAddress address, int range) {
+    static InetAddress meshAddress(InetAddress address, int range) {
         int number = number(address);
         try {
             return InetAddress.getByAddress(
@@ -629,7 +636,7 @@ final class RoutingMesh {
     }
 
     /** Returns the MAC address of a host in the tunnel. */
-    private static String hardware(InetAddress tunnelEnd) {
+    private static String macAddress(InetAddress tunnelEnd) {
         int number = number(tunnelEnd);
         return "02:5b:%02x:%02x:%02x:%02x"
                 .formatted(number >>> 24, number >>> 16 & 0xff, number >>> 8 & 0xff, number & 0xff);

@@ -1,7 +1,7 @@
 package io.skep.network.service;
 
-import io.skep.network.kernel.FilterComparison;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.Subnet;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -62,7 +62,7 @@ public interface ServiceNetwork extends AutoCloseable {
     void detach(String container);
 
     /** Sets the backends of a virtual IP. Without an enabled one, it refuses connections. */
-    void service(String network, InetAddress address, Collection<Backend> backends);
+    void putService(String network, InetAddress address, Collection<Backend> backends);
 
     void removeService(String network, InetAddress address);
 
@@ -70,7 +70,7 @@ public interface ServiceNetwork extends AutoCloseable {
      * This node's attachment to the ingress network.
      *
      * @param address its address on that network, with the prefix length
-     * @param tunnelEnd its data path address
+     * @param vtep its data path address
      * @param tunnelPort the data path UDP port
      * @param bridge name of the gateway bridge
      * @param balancer the namespace that has {@code address} on the ingress network, used to reach tasks on Docker
@@ -79,7 +79,7 @@ public interface ServiceNetwork extends AutoCloseable {
      */
     record Ingress(
             Subnet address,
-            InetAddress tunnelEnd,
+            InetAddress vtep,
             int tunnelPort,
             String bridge,
             @Nullable NetworkNamespace balancer,
@@ -105,15 +105,15 @@ public interface ServiceNetwork extends AutoCloseable {
     void peers(Map<InetAddress, InetAddress> advertised);
 
     /** The location of a task. */
-    sealed interface Place {
+    sealed interface Location {
         /** On this node, with this address on the gateway bridge. */
-        record Here(InetAddress address) implements Place {}
+        record Local(InetAddress address) implements Location {}
 
         /** On another node that runs Skep. */
-        record Peer(InetAddress tunnelEnd) implements Place {}
+        record SkepNode(InetAddress vtep) implements Location {}
 
         /** On a Docker Engine, which is reachable only through the ingress network. */
-        record Stock() implements Place {}
+        record DockerNode() implements Location {}
     }
 
     /**
@@ -122,7 +122,7 @@ public interface ServiceNetwork extends AutoCloseable {
      * @param address in the ingress network
      * @param enabled whether it gets new connections
      */
-    record Task(InetAddress address, boolean enabled, Place place) {}
+    record Task(InetAddress address, boolean enabled, Location location) {}
 
     /** Sets a service's ports and its tasks on all nodes. Without an enabled task, the ports refuse connections. */
     void publish(String service, String name, List<Port> ports, Collection<Task> tasks);
@@ -131,7 +131,7 @@ public interface ServiceNetwork extends AutoCloseable {
     void unpublish(String service);
 
     /** Compares the kernel with the desired state. */
-    void compare(FilterComparison comparison) throws IOException;
+    void compare(NftablesComparison comparison) throws IOException;
 
     /**
      * Deletes unreplied connections to unreachable tasks, so that retries reach other ones. The tasks must already be
@@ -139,10 +139,10 @@ public interface ServiceNetwork extends AutoCloseable {
      *
      * @param network the network of these addresses; null for the ingress network
      */
-    void silent(@Nullable String network, Set<InetAddress> tasks);
+    void markUnreachable(@Nullable String network, Set<InetAddress> tasks);
 
     /** Runs a callback once all previous changes have been applied to the kernel. */
-    void whenDone(Runnable work);
+    void whenApplied(Runnable work);
 
     /** Stops this process's threads and sockets; the kernel state keeps working. */
     @Override

@@ -1,7 +1,7 @@
 package io.skep.network.service;
 
 import io.skep.network.kernel.Firewall;
-import io.skep.network.kernel.Inventory;
+import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -23,16 +23,17 @@ public final class UdpFlows {
     private UdpFlows() {}
 
     /** Lets flows follow a change of a container's published ports, after the rules have changed. */
-    public static void follow(NetworkNamespace host, List<Firewall.Published> before, List<Firewall.Published> after) {
+    public static void deleteForChangedPorts(
+            NetworkNamespace host, List<Firewall.PortMapping> before, List<Firewall.PortMapping> after) {
         Set<Integer> changed = Stream.concat(before.stream(), after.stream())
                 .filter(port -> port.protocol().equals("udp") && before.contains(port) != after.contains(port))
-                .map(Firewall.Published::port)
+                .map(Firewall.PortMapping::port)
                 .collect(Collectors.toSet());
         delete(host, changed, false);
     }
 
     /** Lets flows that began while these ports had no NAT rule use the new one. */
-    public static void adopt(NetworkNamespace host, Set<Integer> ports) {
+    public static void deleteUntranslated(NetworkNamespace host, Set<Integer> ports) {
         delete(host, ports, true);
     }
 
@@ -42,10 +43,13 @@ public final class UdpFlows {
         }
         try {
             Set<InetAddress> local = new HashSet<>();
-            Inventory.of(host).addresses().values().forEach(all -> all.forEach(each -> local.add(each.address())));
+            NetworkInventory.of(host)
+                    .addresses()
+                    .values()
+                    .forEach(all -> all.forEach(each -> local.add(each.address())));
             host.run(() -> {
                 try (NetfilterSocket socket = NetfilterSocket.open()) {
-                    Connections.endUdp(
+                    NatConnections.deleteUdp(
                             socket,
                             address -> address.isLoopbackAddress() || local.contains(address),
                             ports,

@@ -50,7 +50,7 @@ class EpollRegistrationTest {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) throws IOException {
-                        EpollRegistration.keep(channel);
+                        EpollRegistration.keepRegistered(channel);
                         channel.pipeline().addLast(new Reader(received));
                         accepted.complete(channel);
                     }
@@ -65,7 +65,7 @@ class EpollRegistrationTest {
     }
 
     @Test
-    void whatWasSentBeforeTheEndIsReadWhenReadingGoesOn() throws Exception {
+    void readsDataSentBeforeHalfCloseWhenReadingResumes() throws Exception {
         try (SocketChannel client = SocketChannel.open(address)) {
             client.write(ByteBuffer.wrap(new byte[100]));
             client.shutdownOutput();
@@ -76,7 +76,7 @@ class EpollRegistrationTest {
     }
 
     @Test
-    void aSlowClientThatEndedItsSendingGetsAll() throws Exception {
+    void slowHalfClosedClientReceivesAllData() throws Exception {
         try (SocketChannel client = SocketChannel.open(address)) {
             client.shutdownOutput();
             Channel channel = accepted.get(10, TimeUnit.SECONDS);
@@ -90,7 +90,7 @@ class EpollRegistrationTest {
     }
 
     @Test
-    void aClientThatIsWhollyGoneKeepsNoThreadBusy() throws Exception {
+    void closedClientDoesNotSpinEventLoop() throws Exception {
         SocketChannel.open(address).close();
         Channel channel = accepted.get(10, TimeUnit.SECONDS);
         channel.config().setAutoRead(true);

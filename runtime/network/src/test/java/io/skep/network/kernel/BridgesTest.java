@@ -25,7 +25,7 @@ final class BridgesTest {
     private Bridges bridges;
 
     @BeforeEach
-    void makeHost() throws IOException {
+    void createHost() throws IOException {
         host = NetworkNamespace.create(folder.resolve("host"));
         bridges = new Bridges(host, "skep test");
     }
@@ -49,9 +49,9 @@ final class BridgesTest {
 
     private NetworkNamespace plugged(String name, String address, String address6, boolean apart) throws IOException {
         NetworkNamespace container = NetworkNamespace.create(folder.resolve(name));
-        bridges.plug(
+        bridges.addVeth(
                 container,
-                new Bridges.Cable(
+                new Bridges.VethPair(
                         "skep0",
                         "veth" + name,
                         "eth0",
@@ -78,7 +78,7 @@ final class BridgesTest {
     }
 
     @Test
-    void namesOfVlansNameTheirParents() {
+    void derivesParentFromVlanName() {
         assertThat(Bridges.parentOfVlan("eth0.50")).contains("eth0");
         assertThat(Bridges.parentOfVlan("eth0.10.4094")).contains("eth0.10");
         for (String other : List.of("eth0", "eth0.", ".50", "eth0.0", "eth0.050", "eth0.4095", "eth0.x")) {
@@ -87,19 +87,21 @@ final class BridgesTest {
     }
 
     @Test
-    void aVlanIsMadeAndTakenAwayAgain() throws IOException {
+    void createsAndDeletesVlan() throws IOException {
         NetworkNamespace lan = lan();
-        bridges.makeVlan("uplink");
-        assertThatThrownBy(() -> bridges.makeVlan("eth7.50")).hasMessageContaining("eth7");
+        bridges.ensureVlan("uplink");
+        assertThatThrownBy(() -> bridges.ensureVlan("eth7.50")).hasMessageContaining("eth7");
         if (!run(lan, "ip", "-o", "link").contains("u0.50")) {
-            assertThatThrownBy(() -> bridges.makeVlan("uplink.50")).hasMessageContaining("no VLAN support");
+            assertThatThrownBy(() -> bridges.ensureVlan("uplink.50")).hasMessageContaining("no VLAN support");
             return;
         }
-        bridges.makeVlan("uplink.50");
+        bridges.ensureVlan("uplink.50");
         NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
         List<Subnet> addresses = List.of(Subnet.parse("10.50.0.2/24"));
-        Branches.add(
-                host, container, new Branches.Branch("uplink.50", Branches.MACVLAN, 4, 0, "eth0", "", addresses, 0));
+        SubInterfaces.add(
+                host,
+                container,
+                new SubInterfaces.SubInterface("uplink.50", SubInterfaces.MACVLAN, 4, 0, "eth0", "", addresses, 0));
         assertThat(run(container, "busybox", "ping", "-c1", "-W3", "10.50.0.9")).contains("bytes from");
         bridges.deleteVlan("uplink");
         bridges.deleteVlan("uplink.50");
@@ -107,37 +109,40 @@ final class BridgesTest {
     }
 
     @Test
-    void anIpvlanPassesPacketsOnByTheirAddresses() throws IOException {
+    void ipvlanForwardsByAddress() throws IOException {
         NetworkNamespace lan = lan();
         NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
         List<Subnet> addresses = List.of(Subnet.parse("10.60.0.2/24"));
-        Branches.Branch branch = new Branches.Branch("uplink", Branches.IPVLAN, 1, 0, "eth0", "", addresses, 0);
+        SubInterfaces.SubInterface branch =
+                new SubInterfaces.SubInterface("uplink", SubInterfaces.IPVLAN, 1, 0, "eth0", "", addresses, 0);
         run(host, "ip", "link", "add", "link", "uplink", "name", "probe", "type", "ipvlan", "mode", "l3");
         if (!run(host, "ip", "-o", "link").contains("probe")) {
-            assertThatThrownBy(() -> Branches.add(host, container, branch)).hasMessageContaining("no ipvlan support");
+            assertThatThrownBy(() -> SubInterfaces.add(host, container, branch))
+                    .hasMessageContaining("no ipvlan support");
             return;
         }
         run(host, "ip", "link", "delete", "probe");
-        Branches.add(host, container, branch);
+        SubInterfaces.add(host, container, branch);
         Bridges.setGateways(container, List.of(Subnet.address("10.60.0.1")), "eth0");
         run(lan, "ip", "route", "add", "10.60.0.0/24", "via", "192.0.2.1");
         assertThat(run(lan, "busybox", "ping", "-c1", "-W3", "10.60.0.2")).contains("bytes from");
     }
 
     @Test
-    void aLinkInABridgeIsNotShared() throws IOException {
+    void rejectsBridgePortAsParent() throws IOException {
         lan();
         run(host, "ip", "link", "add", "br0", "type", "bridge");
         run(host, "ip", "link", "set", "uplink", "master", "br0");
         NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
-        Branches.Branch branch = new Branches.Branch("uplink", Branches.MACVLAN, 4, 0, "eth0", "", List.of(), 0);
-        assertThatThrownBy(() -> Branches.add(host, container, branch))
+        SubInterfaces.SubInterface branch =
+                new SubInterfaces.SubInterface("uplink", SubInterfaces.MACVLAN, 4, 0, "eth0", "", List.of(), 0);
+        assertThatThrownBy(() -> SubInterfaces.add(host, container, branch))
                 .hasMessageContaining("cannot use uplink as macvlan parent: it is a bridge port");
     }
 
     @Test
-    void containersAtABridgeReachEachOtherAndTheHostUnlessSetApart() throws IOException {
-        bridges.make("skep0", List.of(Subnet.parse("172.24.0.1/16"), Subnet.parse("fd00:5::1/64")), 1400, true);
+    void containersReachEachOtherAndHostUnlessIsolated() throws IOException {
+        bridges.ensure("skep0", List.of(Subnet.parse("172.24.0.1/16"), Subnet.parse("fd00:5::1/64")), 1400, true);
         NetworkNamespace a = plugged("a", "172.24.0.2/16", "fd00:5::2/64", false);
         plugged("b", "172.24.0.3/16", "fd00:5::3/64", false);
         NetworkNamespace c = plugged("c", "172.24.0.4/16", "fd00:5::4/64", true);
@@ -160,16 +165,16 @@ final class BridgesTest {
     }
 
     @Test
-    void anotherEngineFindsWhatIsItsOwnAndTouchesNothingElse() throws IOException {
+    void restartedEngineChangesOnlyItsOwnLinks() throws IOException {
         run(host, "ip", "link", "add", "other0", "type", "bridge");
-        bridges.make("skep0", List.of(Subnet.parse("172.24.0.1/16")), 0, true);
+        bridges.ensure("skep0", List.of(Subnet.parse("172.24.0.1/16")), 0, true);
         plugged("a", "172.24.0.2/16", "fd00:5::2/64", false);
         // As it is when it comes back, with other addresses.
-        bridges.make("skep0", List.of(Subnet.parse("172.25.0.1/16")), 0, true);
+        bridges.ensure("skep0", List.of(Subnet.parse("172.25.0.1/16")), 0, true);
         assertThat(run(host, "ip", "-4", "-o", "address", "show", "skep0"))
                 .contains("172.25.0.1/16")
                 .doesNotContain("172.24.0.1");
-        assertThatThrownBy(() -> bridges.make("other0", List.of(), 0, true))
+        assertThatThrownBy(() -> bridges.ensure("other0", List.of(), 0, true))
                 .hasMessageContaining("other0")
                 .hasMessageContaining("was not created by Skep");
         bridges.delete("other0");
@@ -180,14 +185,14 @@ final class BridgesTest {
     }
 
     @Test
-    void aNamespaceThatIsGoneIsKnown() throws IOException {
+    void detectsDeletedNamespace() throws IOException {
         Path file = folder.resolve("a");
         NetworkNamespace.create(file);
-        assertThat(NetworkNamespace.isAt(file)).isTrue();
+        assertThat(NetworkNamespace.existsAt(file)).isTrue();
         NetworkNamespace.delete(file);
         NetworkNamespace.delete(file);
         Files.createFile(file);
-        assertThat(NetworkNamespace.isAt(file)).isFalse();
-        assertThat(NetworkNamespace.isAt(folder.resolve("never"))).isFalse();
+        assertThat(NetworkNamespace.existsAt(file)).isFalse();
+        assertThat(NetworkNamespace.existsAt(folder.resolve("never"))).isFalse();
     }
 }

@@ -27,7 +27,7 @@ final class FirewallTest {
     private NetworkNamespace host;
 
     @BeforeEach
-    void makeHost() throws IOException {
+    void createHost() throws IOException {
         host = NetworkNamespace.create(folder.resolve("host"));
     }
 
@@ -44,9 +44,9 @@ final class FirewallTest {
         });
     }
 
-    private List<Differences.Repair> reconcile(Firewall firewall) throws IOException {
-        Differences differences = Differences.repairing(Map.of(), true, _ -> true);
-        try (FilterComparison comparison = new FilterComparison(folder.resolve("drafts"), differences)) {
+    private List<NetworkDiff.Repair> reconcile(Firewall firewall) throws IOException {
+        NetworkDiff differences = NetworkDiff.repairing(Map.of(), true, _ -> true);
+        try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
             firewall.compare(comparison);
         }
         assertThat(differences.repairs()).allMatch(each -> each.failure() == null);
@@ -63,15 +63,16 @@ final class FirewallTest {
                                 true),
                         new Firewall.Bridge("br-inside", List.of(Subnet.parse("172.25.0.1/16")), true, true)),
                 List.of(
-                        new Firewall.Published(
+                        new Firewall.PortMapping(
                                 "tcp", Subnet.address("0.0.0.0"), 8080, Subnet.address("172.24.0.2"), 80),
-                        new Firewall.Published("udp", Subnet.address("::"), 53, Subnet.address("fd00:5::2"), 53),
-                        new Firewall.Published("sctp", Subnet.address("10.0.0.1"), 9, Subnet.address("172.24.0.2"), 9)),
+                        new Firewall.PortMapping("udp", Subnet.address("::"), 53, Subnet.address("fd00:5::2"), 53),
+                        new Firewall.PortMapping(
+                                "sctp", Subnet.address("10.0.0.1"), 9, Subnet.address("172.24.0.2"), 9)),
                 List.of("skep-mesh"));
     }
 
     @Test
-    void theTableIsReplacedAsAWholeAndRemoved() throws IOException {
+    void replacesAndRemovesWholeTable() throws IOException {
         AtomicReference<Firewall.Rules> wanted = new AtomicReference<>(rules());
         Firewall firewall = new Firewall(host, "skep_test", wanted::get);
         firewall.apply();
@@ -92,7 +93,7 @@ final class FirewallTest {
     }
 
     @Test
-    void bridgesPassAFirewallThatDropsWhatIsForwardedAndLeaveItAsItWas() throws IOException {
+    void allowsBridgesInDroppingForwardChainAndCleansUp() throws IOException {
         run("iptables", "-P", "FORWARD", "DROP");
         run("iptables", "-A", "FORWARD", "-i", "docker0", "-j", "ACCEPT");
         String before = run("iptables", "-S");
@@ -114,7 +115,7 @@ final class FirewallTest {
     }
 
     @Test
-    void bridgesPassAFirewallThatBeginsLaterOrStartsAnew() throws IOException {
+    void allowsBridgesInFirewallStartedLaterOrReloaded() throws IOException {
         Firewall firewall = new Firewall(host, "skep_test", FirewallTest::rules);
         firewall.apply();
         reconcile(firewall);
@@ -134,7 +135,7 @@ final class FirewallTest {
     }
 
     @Test
-    void bridgesPassTheOlderIptablesWheneverTheyBegin() throws IOException {
+    void allowsBridgesInLegacyIptables() throws IOException {
         Firewall firewall = new Firewall(host, "skep_test", FirewallTest::rules);
         firewall.apply();
         reconcile(firewall);
@@ -147,7 +148,7 @@ final class FirewallTest {
     }
 
     @Test
-    void bridgesPassTheChainsOfNftablesThatDropTheRest() throws IOException {
+    void allowsBridgesInDefaultDropNftablesChains() throws IOException {
         run(
                 "nft",
                 "table inet theirs { chain forward { type filter hook forward priority 0; policy drop; ct state"
@@ -182,7 +183,7 @@ final class FirewallTest {
     }
 
     @Test
-    void aFirewallThatTakesNoRulesFromOthersIsNamed() throws IOException {
+    void warnsAboutFirewallThatRejectsForeignRules() throws IOException {
         Process owner = host.run(() -> new ProcessBuilder("nft", "-i").start());
         try (Writer rules = owner.outputWriter(StandardCharsets.UTF_8)) {
             rules.write("""
@@ -211,7 +212,7 @@ final class FirewallTest {
     }
 
     @Test
-    void whatNftRefusesIsSaid() {
+    void reportsNftErrors() {
         assertThatThrownBy(() -> new Firewall.Bridge("a b", List.of(), false, true))
                 .hasMessage("invalid bridge name \"a b\": expected 1 to 15 letters, digits or characters from _.:@+-");
         Firewall firewall = new Firewall(host, "a b", () -> new Firewall.Rules(List.of(), List.of(), List.of()));

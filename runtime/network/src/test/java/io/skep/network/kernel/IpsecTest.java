@@ -50,22 +50,22 @@ final class IpsecTest {
     }
 
     @Test
-    void bothEndsWorkOutTheSameNumber() {
-        assertThat(Ipsec.number(ONE, OTHER, 1001)).isEqualTo(0xa63a5b4c);
-        assertThat(Ipsec.number(OTHER, ONE, 1001)).isEqualTo(0xed4f4c34);
+    void bothPeersDeriveSameSpi() {
+        assertThat(Ipsec.spi(ONE, OTHER, 1001)).isEqualTo(0xa63a5b4c);
+        assertThat(Ipsec.spi(OTHER, ONE, 1001)).isEqualTo(0xed4f4c34);
     }
 
     @Test
-    void theMiddleKeyIsTheOneToSendWith() {
+    void middleKeyIsPrimary() {
         Ipsec.Key old = new Ipsec.Key(ByteString.EMPTY, 1);
         Ipsec.Key now = new Ipsec.Key(ByteString.EMPTY, 2);
         Ipsec.Key next = new Ipsec.Key(ByteString.EMPTY, 3);
-        assertThat(Ipsec.inOrder(List.of(next, old, now))).containsExactly(now, old, next);
+        assertThat(Ipsec.primaryFirst(List.of(next, old, now))).containsExactly(now, old, next);
     }
 
     @Test
-    void theKernelIsToldWhatOtherEnginesTellIt() {
-        Ipsec.State state = Ipsec.state(ONE, OTHER, KEY);
+    void xfrmMessagesMatchDockerEngine() {
+        Ipsec.SecurityAssociation state = Ipsec.state(ONE, OTHER, KEY);
         assertSent(
                 Ipsec.add(state, KEY),
                 Ipsec.NEW_STATE,
@@ -87,8 +87,8 @@ final class IpsecTest {
                 SELECTOR + " 0*4 01000000 0c001500 e3c4d000 ffffffff");
     }
 
-    private static Ipsec.Paths paths(InetAddress local, InetAddress peer, Integer... networks) {
-        return new Ipsec.Paths(local, PORT, List.of(KEY), Set.of(peer), Set.of(networks));
+    private static Ipsec.Config paths(InetAddress local, InetAddress peer, Integer... networks) {
+        return new Ipsec.Config(local, PORT, List.of(KEY), Set.of(peer), Set.of(networks));
     }
 
     private static byte[] packet(int network) {
@@ -110,9 +110,9 @@ final class IpsecTest {
     void theMeshOfAnEncryptedIngressNetworkSendsFromTheProtectedPorts(@TempDir Path folder) throws IOException {
         NetworkNamespace host = NetworkNamespace.create(folder.resolve("host"));
         Subnet address = Subnet.parse("250.0.0.2/24");
-        HostTunnel.Kind kind = new HostTunnel.Kind(7, PORT, "02:5b:00:00:00:01", address, 1424, false);
-        try (HostTunnel _ = HostTunnel.open(host, "mesh", kind, List.of(address), true)) {
-            assertThat(Programs.run(host, "", "ip", "-d", "link", "show", "mesh"))
+        HostVxlanLink.Spec kind = new HostVxlanLink.Spec(7, PORT, "02:5b:00:00:00:01", address, 1424, false);
+        try (HostVxlanLink _ = HostVxlanLink.open(host, "mesh", kind, List.of(address), true)) {
+            assertThat(NamespaceCommands.run(host, "", "ip", "-d", "link", "show", "mesh"))
                     .contains("srcport 768 1023");
         } finally {
             NetworkNamespace.delete(folder.resolve("host"));
@@ -125,22 +125,22 @@ final class IpsecTest {
         NetworkNamespace other = NetworkNamespace.create(folder.resolve("other"));
         try {
             String end = folder.resolve("other").toString();
-            var _ = Programs.run(
+            var _ = NamespaceCommands.run(
                     one, "", "ip", "link", "add", "u0", "type", "veth", "peer", "name", "u0", "netns", end);
-            var _ = Programs.run(one, "", "ip", "address", "add", "192.168.56.11/24", "dev", "u0");
-            var _ = Programs.run(other, "", "ip", "address", "add", "192.168.56.12/24", "dev", "u0");
-            var _ = Programs.run(one, "", "ip", "link", "set", "u0", "up");
-            var _ = Programs.run(other, "", "ip", "link", "set", "u0", "up");
+            var _ = NamespaceCommands.run(one, "", "ip", "address", "add", "192.168.56.11/24", "dev", "u0");
+            var _ = NamespaceCommands.run(other, "", "ip", "address", "add", "192.168.56.12/24", "dev", "u0");
+            var _ = NamespaceCommands.run(one, "", "ip", "link", "set", "u0", "up");
+            var _ = NamespaceCommands.run(other, "", "ip", "link", "set", "u0", "up");
             try (DatagramSocket from = one.run(() -> new DatagramSocket(0, ONE));
                     DatagramSocket to = other.run(() -> new DatagramSocket(PORT, OTHER))) {
                 to.setSoTimeout(500);
                 assertThat(arrives(from, to, 4097)).isTrue();
                 // As on a node that does not know the other yet.
-                Ipsec.Paths toNobody = new Ipsec.Paths(ONE, PORT, List.of(KEY), Set.of(), Set.of(4097));
+                Ipsec.Config toNobody = new Ipsec.Config(ONE, PORT, List.of(KEY), Set.of(), Set.of(4097));
                 new Ipsec(other).apply(toNobody, true);
                 assertThat(arrives(from, to, 4097)).as("in the clear").isFalse();
                 assertThat(arrives(from, to, 4098)).as("of another network").isTrue();
-                new Ipsec(other).apply(new Ipsec.Paths(OTHER, PORT, List.of(KEY), Set.of(), Set.of()), true);
+                new Ipsec(other).apply(new Ipsec.Config(OTHER, PORT, List.of(KEY), Set.of(), Set.of()), true);
                 assertThat(arrives(from, to, 4097))
                         .as("when the network is gone")
                         .isTrue();
@@ -149,7 +149,7 @@ final class IpsecTest {
                         .as("sent without a key")
                         .isInstanceOf(IOException.class);
                 assertThat(arrives(from, to, 4098)).as("of another network").isTrue();
-                if (!Ipsec.isPossible(one)) {
+                if (!Ipsec.isSupported(one)) {
                     assertThatThrownBy(() -> new Ipsec(one).apply(paths(ONE, OTHER, 4097), true))
                             .isInstanceOf(IOException.class);
                     return;
@@ -157,13 +157,15 @@ final class IpsecTest {
                 new Ipsec(other).apply(paths(OTHER, ONE, 4097), true);
                 new Ipsec(one).apply(paths(ONE, OTHER, 4097), true);
                 assertThat(arrives(from, to, 4097)).as("encrypted").isTrue();
-                assertThat(Programs.run(one, "", "ip", "-s", "xfrm", "state"))
+                assertThat(NamespaceCommands.run(one, "", "ip", "-s", "xfrm", "state"))
                         .contains("0xa63a5b4c", "0xed4f4c34", "rfc4106(gcm(aes))");
                 // A second look finds all as it is; without others nothing is left.
                 new Ipsec(one).apply(paths(ONE, OTHER, 4097), true);
-                new Ipsec(one).apply(new Ipsec.Paths(ONE, PORT, List.of(KEY), Set.of(), Set.of()), true);
-                assertThat(Programs.run(one, "", "ip", "xfrm", "state")).isBlank();
-                assertThat(Programs.run(one, "", "ip", "xfrm", "policy")).doesNotContain("192.168.56");
+                new Ipsec(one).apply(new Ipsec.Config(ONE, PORT, List.of(KEY), Set.of(), Set.of()), true);
+                assertThat(NamespaceCommands.run(one, "", "ip", "xfrm", "state"))
+                        .isBlank();
+                assertThat(NamespaceCommands.run(one, "", "ip", "xfrm", "policy"))
+                        .doesNotContain("192.168.56");
             }
         } finally {
             NetworkNamespace.delete(folder.resolve("one"));

@@ -27,12 +27,12 @@ final class NetlinkTest {
         return ByteBuffer.allocate(2 * one.length).put(one).put(one).array();
     }
 
-    private static List<Netlink.Answer> answers(byte[] bytes) {
-        return Netlink.answers(ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder()));
+    private static List<Netlink.Response> answers(byte[] bytes) {
+        return Netlink.responses(ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder()));
     }
 
     @Example
-    void answersAreTakenApart() {
+    void parsesResponses() {
         assertThat(answers(messages())).hasSize(2).allSatisfy(answer -> {
             assertThat(answer.type()).isEqualTo(16);
             assertThat(answer.sequence()).isEqualTo(5);
@@ -50,16 +50,17 @@ final class NetlinkTest {
 
     /** The values are those that the program ip sends: many kernels have no such links to try. */
     @Example
-    void linksAtOthersAreAskedForAsTheProgramIpDoes() throws IOException {
+    void subInterfaceRequestsMatchIproute2() throws IOException {
         assertThat(attributes(Netlink.vlan("d0.50", 3, 50)))
                 .contains("0800050003000000")
                 .endsWith("0600010032000000");
-        Branches.Branch branch = new Branches.Branch("d0", Branches.IPVLAN, 2, 2, "iv0", "", List.of(), 0);
-        assertThat(attributes(Branches.message(branch, 3, 7))).endsWith("06000100020000000600020002000000");
+        SubInterfaces.SubInterface branch =
+                new SubInterfaces.SubInterface("d0", SubInterfaces.IPVLAN, 2, 2, "iv0", "", List.of(), 0);
+        assertThat(attributes(SubInterfaces.message(branch, 3, 7))).endsWith("06000100020000000600020002000000");
     }
 
     @Property(seed = "1")
-    void brokenAnswersAreLeftOut(
+    void skipsMalformedResponses(
             @ForAll @IntRange(max = 87) int at, @ForAll byte value, @ForAll @IntRange(max = 88) int length) {
         byte[] messages = messages();
         messages[at % messages.length] = value;
@@ -67,13 +68,13 @@ final class NetlinkTest {
     }
 
     @Property(seed = "1")
-    void noBytesDoHarm(@ForAll @Size(max = 100) byte[] bytes) {
+    void toleratesArbitraryBytes(@ForAll @Size(max = 100) byte[] bytes) {
         requireWithin(bytes);
     }
 
     private static void requireWithin(byte[] bytes) {
         int taken = 0;
-        for (Netlink.Answer answer : answers(bytes)) {
+        for (Netlink.Response answer : answers(bytes)) {
             taken += answer.body().remaining() + 16;
             for (Netlink.Attribute attribute : Netlink.attributes(answer.body())) {
                 assertThat(attribute.text()).isNotNull();

@@ -24,26 +24,26 @@ final class PortReservationsTest {
     private Path folder;
 
     @Test
-    void whoHasAPortIsNamed() throws IOException {
+    void namesProcessThatUsesPort() throws IOException {
         InetAddress loopback = Subnet.address("127.0.0.1");
         PortReservations reservations = new PortReservations(NetworkNamespace.ofProcess());
         try (ServerSocket other = new ServerSocket(0, 1, loopback)) {
             int port = other.getLocalPort();
-            assertThatThrownBy(() -> reservations.hold("tcp", List.of(loopback), port, port))
+            assertThatThrownBy(() -> reservations.reserve("tcp", List.of(loopback), port, port))
                     .hasMessage("failed to bind host port 127.0.0.1:" + port
                             + "/tcp: address already in use by a container or service on this node that publishes it");
         }
     }
 
     @Test
-    void aPortIsKeptFromOthersAndRefusesClientsUntilItLeadsSomewhere() throws IOException {
+    void reservedPortIsExclusiveAndRefusesClientsUntilListening() throws IOException {
         Path file = folder.resolve("host");
         NetworkNamespace host = NetworkNamespace.create(file);
         InetAddress loopback = Subnet.address("127.0.0.1");
         try {
-            var _ = Programs.run(host, "", "ip", "link", "set", "lo", "up");
-            PortReservations.Held held = new PortReservations(host)
-                    .hold("tcp", List.of(Subnet.address("0.0.0.0")), PORT, PORT)
+            var _ = NamespaceCommands.run(host, "", "ip", "link", "set", "lo", "up");
+            PortReservations.Reservation held = new PortReservations(host)
+                    .reserve("tcp", List.of(Subnet.address("0.0.0.0")), PORT, PORT)
                     .getFirst();
             assertThatThrownBy(() -> host.run(() -> new Socket(loopback, PORT))).isInstanceOf(ConnectException.class);
             assertThatThrownBy(() -> host.run(() -> {

@@ -35,41 +35,41 @@ final class SubnetTest {
         "1:0:0:0:0:0:0:0, 1::",
         "10.0.0.1, 10.0.0.1",
     })
-    void textIsTheShortest(String address, String expected) {
+    void formatsShortestText(String address, String expected) {
         assertThat(Subnet.text(Subnet.address(address))).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource({"10.0.0.0", "10.0.0.0/33", "10.0.0.0/-1", "10.0.0.0/x", "name/8", "fd00::/129", "/8"})
-    void refuses(String text) {
+    void rejectsInvalidCidr(String text) {
         assertThatThrownBy(() -> Subnet.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("invalid CIDR address: " + text);
     }
 
     @Test
-    void addressesAreGivenOutFromTheLowestAndTakenBack() {
-        AddressPool pool = new AddressPool(
+    void allocatesLowestAddressAndReleasesIt() {
+        IpAllocator pool = new IpAllocator(
                 Subnet.parse("10.0.0.0/29"), Subnet.parse("10.0.0.0/29"), List.of(Subnet.address("10.0.0.1")));
-        assertThat(pool.take()).contains(Subnet.address("10.0.0.2"));
-        assertThat(pool.take(Subnet.address("10.0.0.4"))).isTrue();
-        assertThat(pool.take(Subnet.address("10.0.0.4"))).isFalse();
-        assertThat(pool.take(Subnet.address("10.0.1.4"))).isFalse();
-        assertThat(pool.take(Subnet.address("10.0.0.7"))).isFalse();
-        assertThat(pool.take()).contains(Subnet.address("10.0.0.3"));
-        assertThat(pool.take()).contains(Subnet.address("10.0.0.5"));
-        assertThat(pool.take()).contains(Subnet.address("10.0.0.6"));
-        assertThat(pool.take()).isEqualTo(Optional.empty());
+        assertThat(pool.allocate()).contains(Subnet.address("10.0.0.2"));
+        assertThat(pool.allocate(Subnet.address("10.0.0.4"))).isTrue();
+        assertThat(pool.allocate(Subnet.address("10.0.0.4"))).isFalse();
+        assertThat(pool.allocate(Subnet.address("10.0.1.4"))).isFalse();
+        assertThat(pool.allocate(Subnet.address("10.0.0.7"))).isFalse();
+        assertThat(pool.allocate()).contains(Subnet.address("10.0.0.3"));
+        assertThat(pool.allocate()).contains(Subnet.address("10.0.0.5"));
+        assertThat(pool.allocate()).contains(Subnet.address("10.0.0.6"));
+        assertThat(pool.allocate()).isEqualTo(Optional.empty());
         pool.release(Subnet.address("10.0.0.3"));
-        assertThat(pool.take()).contains(Subnet.address("10.0.0.3"));
+        assertThat(pool.allocate()).contains(Subnet.address("10.0.0.3"));
     }
 
     @Test
-    void addressesOfAPartOfASubnet() {
-        AddressPool pool = new AddressPool(Subnet.parse("fd00::/64"), Subnet.parse("fd00::1:0/127"), List.of());
-        assertThat(pool.take()).contains(Subnet.address("fd00::1:0"));
-        assertThat(pool.take()).contains(Subnet.address("fd00::1:1"));
-        assertThat(pool.take()).isEmpty();
-        assertThat(pool.take(Subnet.address("fd00::9"))).isTrue();
+    void allocatesFromIpRange() {
+        IpAllocator pool = new IpAllocator(Subnet.parse("fd00::/64"), Subnet.parse("fd00::1:0/127"), List.of());
+        assertThat(pool.allocate()).contains(Subnet.address("fd00::1:0"));
+        assertThat(pool.allocate()).contains(Subnet.address("fd00::1:1"));
+        assertThat(pool.allocate()).isEmpty();
+        assertThat(pool.allocate(Subnet.address("fd00::9"))).isTrue();
     }
 }

@@ -3,12 +3,12 @@ package io.skep.network.overlay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.network.kernel.Differences;
-import io.skep.network.kernel.FilterComparison;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.Subnet;
 import io.skep.network.service.ServiceNetwork.Backend;
-import io.skep.network.service.ServiceNetwork.Place;
+import io.skep.network.service.ServiceNetwork.Location;
 import io.skep.network.service.ServiceNetwork.Port;
 import io.skep.network.service.ServiceNetwork.Task;
 import java.io.IOException;
@@ -42,8 +42,8 @@ final class ClusterNetworksTest {
     private Path folder;
 
     private final GossipHub hub = new GossipHub();
-    private final ToldServices servicesOfOne = new ToldServices();
-    private final ToldServices servicesOfOther = new ToldServices();
+    private final RecordingServiceNetwork servicesOfOne = new RecordingServiceNetwork();
+    private final RecordingServiceNetwork servicesOfOther = new RecordingServiceNetwork();
     private final Set<InetAddress> dead = ConcurrentHashMap.newKeySet();
     private final Map<InetAddress, Integer> asked = new ConcurrentHashMap<>();
     private NetworkNamespace hostOne;
@@ -97,29 +97,30 @@ final class ClusterNetworksTest {
         });
     }
 
-    private ClusterNetworks node(NetworkNamespace host, String name, ToldServices services) throws IOException {
+    private ClusterNetworks node(NetworkNamespace host, String name, RecordingServiceNetwork services)
+            throws IOException {
         return new ClusterNetworks(
-                host, folder.resolve(name), "skep test", services, hub::open, new ToldEcho(dead, asked));
+                host, folder.resolve(name), "skep test", services, hub::open, new FakePinger(dead, asked));
     }
 
-    private static ClusterPlace place(String id, String address, @Nullable OverlayNetwork ingress, String own) {
+    private static NodeNetworkConfig place(String id, String address, @Nullable OverlayNetwork ingress, String own) {
         InetAddress at = Subnet.address(address);
-        return new ClusterPlace(
+        return new NodeNetworkConfig(
                 id, at, at, at, 0, List.of(), List.of(), List.of(), "docker_gwbridge", ingress, Subnet.parse(own));
     }
 
-    private static Endpoint endpoint(String name, String... addresses) {
+    private static OverlayEndpoint endpoint(String name, String... addresses) {
         List<Subnet> at = Stream.of(addresses).map(Subnet::parse).toList();
-        String hardware = ClusterNetworks.hardware(at.getFirst().address());
-        return new Endpoint(name, name, "veth" + name, "eth0", hardware, at);
+        String hardware = ClusterNetworks.macAddress(at.getFirst().address());
+        return new OverlayEndpoint(name, name, "veth" + name, "eth0", hardware, at);
     }
 
     private NetworkNamespace container(String name) throws IOException {
         return NetworkNamespace.create(folder.resolve(name));
     }
 
-    private static Announcement task(String name, @Nullable InetAddress outside, Port... ports) {
-        return new Announcement(
+    private static EndpointAnnouncement task(String name, @Nullable InetAddress outside, Port... ports) {
+        return new EndpointAnnouncement(
                 "shop." + name, Set.of(name), "shop", "s1", Set.of("store"), VIRTUAL, List.of(ports), outside);
     }
 
@@ -131,8 +132,8 @@ final class ClusterNetworksTest {
     void containersOfAllNodesReachEachOtherByNameUntilTheyLeave() throws IOException {
         assertThatThrownBy(() -> one.join(WEB, endpoint("x", "10.0.1.2/24"), container("early")))
                 .hasMessageContaining("not part of");
-        one.place(place("a", "192.0.2.1", null, "10.0.0.2/24"));
-        other.place(place("b", "192.0.2.2", null, "10.0.0.3/24"));
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", null, "10.0.0.3/24"));
         NetworkNamespace x = container("x");
         one.join(WEB, endpoint("x", "10.0.1.2/24"), x);
         other.join(WEB, endpoint("y", "10.0.1.3/24"), container("y"));
@@ -167,9 +168,9 @@ final class ClusterNetworksTest {
     }
 
     @Test
-    void othersHearOfATaskWhenItsNodeLeadsToItAndItStopsWhenTheyDoNoMore() throws IOException {
-        one.place(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
-        other.place(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
+    void gossipsTaskOnceRoutableAndDrainsBeforeStop() throws IOException {
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
         other.join(INGRESS, endpoint("p", "10.0.0.4/24"), container("p"));
         servicesOfOther.isBusy = true;
         other.announce(INGRESS.id(), "p", task("p", Subnet.address("172.18.0.2"), new Port("tcp", 8080, 80)));
@@ -192,10 +193,10 @@ final class ClusterNetworksTest {
     }
 
     @Test
-    void tasksOnAHostThatIsSilentGetNothingNewUnlessTheyAreTheLast() throws IOException {
+    void disablesTasksOnUnreachableHostUnlessLast() throws IOException {
         InetAddress hostOfOther = Subnet.address("192.0.2.2");
-        one.place(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
-        other.place(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
         one.join(WEB, endpoint("x", "10.0.1.2/24"), container("x"));
         one.announce(WEB.id(), "x", task("x", null));
         other.join(WEB, endpoint("y", "10.0.1.3/24"), container("y"));
@@ -211,7 +212,7 @@ final class ClusterNetworksTest {
         until(() -> servicesOfOne.silent.contains(y));
         // There is no other task for the published port: one that may answer is better than none.
         assertThat(servicesOfOne.published.get("s1"))
-                .containsExactly(new Task(Subnet.address("10.0.0.4"), true, new Place.Peer(hostOfOther)));
+                .containsExactly(new Task(Subnet.address("10.0.0.4"), true, new Location.SkepNode(hostOfOther)));
 
         dead.clear();
         until(() -> Set.of(here, new Backend(y, true)).equals(servicesOfOne.backends.get(VIRTUAL)));
@@ -220,8 +221,8 @@ final class ClusterNetworksTest {
     @Test
     void tasksOutliveTheirDaemonButNotTheirHost() throws IOException {
         InetAddress hostOfOther = Subnet.address("192.0.2.2");
-        one.place(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
-        other.place(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
         one.join(WEB, endpoint("x", "10.0.1.2/24"), container("x"));
         one.announce(WEB.id(), "x", task("x", null));
         NetworkNamespace y = container("y");
@@ -240,14 +241,14 @@ final class ClusterNetworksTest {
         assertThat(one.addresses(WEB.id(), "tasks.shop")).containsExactly(ofX.address());
         assertThat(servicesOfOne.peers).containsExactly(hostOfOther);
         assertThat(servicesOfOne.published.get("s1"))
-                .containsExactly(new Task(Subnet.address("10.0.0.4"), true, new Place.Peer(hostOfOther)));
+                .containsExactly(new Task(Subnet.address("10.0.0.4"), true, new Location.SkepNode(hostOfOther)));
         one.leave(WEB.id(), "x");
         assertThat(folder.resolve("a/overlay-web000000000")).doesNotExist();
 
         NetworkNamespace z = container("z");
         other = node(hostOther, "b", servicesOfOther);
         other.adopt(WEB, endpoint("y", "10.0.1.3/24"), y);
-        other.place(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
+        other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
         other.announce(WEB.id(), "y", task("y", null));
         one.join(WEB, endpoint("z", "10.0.1.4/24"), z);
         assertThat(servicesOfOne.backends.get(VIRTUAL)).containsExactly(new Backend(atY, true));
@@ -262,19 +263,19 @@ final class ClusterNetworksTest {
     }
 
     @Test
-    void whatSomebodyBreaksIsNamed() throws IOException {
-        one.place(place("a", "192.0.2.1", null, "10.0.0.2/24"));
-        other.place(place("b", "192.0.2.2", null, "10.0.0.3/24"));
+    void reportsExternalDamage() throws IOException {
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", null, "10.0.0.3/24"));
         NetworkNamespace x = container("x");
         one.join(WEB, endpoint("x", "10.0.1.2/24"), x);
         other.join(WEB, endpoint("y", "10.0.1.3/24"), container("y"));
         one.announce(WEB.id(), "x", task("x", null));
         other.announce(WEB.id(), "y", task("y", null));
-        GivenAddress ofX = new GivenAddress(WEB.id(), Subnet.address("10.0.1.2"), "shop.1", true);
-        GivenAddress ofY = new GivenAddress(WEB.id(), Subnet.address("10.0.1.3"), "shop.2", true);
+        AllocatedAddress ofX = new AllocatedAddress(WEB.id(), Subnet.address("10.0.1.2"), "shop.1", true);
+        AllocatedAddress ofY = new AllocatedAddress(WEB.id(), Subnet.address("10.0.1.3"), "shop.2", true);
         assertThat(differences(ofX, ofY)).isEmpty();
         assertThat(differences()).isEmpty();
-        GivenAddress ofEndedTask = new GivenAddress(WEB.id(), ofX.address(), "job.1", false);
+        AllocatedAddress ofEndedTask = new AllocatedAddress(WEB.id(), ofX.address(), "job.1", false);
         assertThat(differences(ofEndedTask, ofX, ofY)).isEmpty();
 
         NetworkNamespace web = NetworkNamespace.at(folder.resolve("a/overlay-web000000000"));
@@ -282,7 +283,7 @@ final class ClusterNetworksTest {
         run(web, "ip", "link", "add", "left", "type", "bridge");
         run(x, "ip", "address", "delete", "10.0.1.2/24", "dev", "eth0");
         NetworkNamespace.create(folder.resolve("a/overlay-gone"));
-        assertThat(differences(ofX, new GivenAddress(WEB.id(), Subnet.address("10.0.1.4"), "shop.3", true)))
+        assertThat(differences(ofX, new AllocatedAddress(WEB.id(), Subnet.address("10.0.1.4"), "shop.3", true)))
                 .containsExactlyInAnyOrder(
                         "10.0.1.3 is unreachable: no neighbor or FDB entry points to node 192.0.2.2",
                         "interface left is stale: no container uses it",
@@ -293,12 +294,12 @@ final class ClusterNetworksTest {
                                 + " load balancing");
     }
 
-    private List<String> differences(GivenAddress... given) throws IOException {
-        Differences differences = new Differences(Map.of());
-        try (FilterComparison comparison = new FilterComparison(folder.resolve("drafts"), differences)) {
+    private List<String> differences(AllocatedAddress... given) throws IOException {
+        NetworkDiff differences = new NetworkDiff(Map.of());
+        try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
             one.compare(comparison, List.of(given));
         }
-        return differences.found().stream().map(Differences.Difference::what).toList();
+        return differences.found().stream().map(NetworkDiff.Difference::problem).toList();
     }
 
     @Test
@@ -312,8 +313,8 @@ final class ClusterNetworksTest {
                 false,
                 false,
                 false);
-        one.place(place("a", "192.0.2.1", null, "10.0.0.2/24"));
-        other.place(place("b", "192.0.2.2", null, "10.0.0.3/24"));
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", null, "10.0.0.3/24"));
         NetworkNamespace x = container("x");
         one.join(both, endpoint("x", "10.0.1.2/24", "fd00:1::2/64"), x);
         other.join(both, endpoint("y", "10.0.1.3/24", "fd00:1::3/64"), container("y"));
@@ -332,29 +333,31 @@ final class ClusterNetworksTest {
     }
 
     @Test
-    void containersWithAddressesOfTheLanKnowEachOtherByName() throws IOException {
-        OverlayNetwork lan = OverlayNetwork.ofNodes("lan0000000000000000000000", "lan");
-        one.joinNames(lan, endpoint("x", "192.168.1.64/24"));
-        one.place(place("a", "192.0.2.1", null, "10.0.0.2/24"));
-        other.place(place("b", "192.0.2.2", null, "10.0.0.3/24"));
-        other.joinNames(lan, endpoint("y", "192.168.1.80/24"));
-        Announcement dns = new Announcement("dns.2", Set.of(), "dns", "s1", Set.of(), null, List.of(), null);
+    void nodeLocalNetworkResolvesNamesAcrossNodes() throws IOException {
+        OverlayNetwork lan = OverlayNetwork.nodeLocal("lan0000000000000000000000", "lan");
+        one.joinDnsOnly(lan, endpoint("x", "192.168.1.64/24"));
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", null, "10.0.0.3/24"));
+        other.joinDnsOnly(lan, endpoint("y", "192.168.1.80/24"));
+        EndpointAnnouncement dns =
+                new EndpointAnnouncement("dns.2", Set.of(), "dns", "s1", Set.of(), null, List.of(), null);
         other.announce(lan.id(), "y", dns);
         InetAddress y = Subnet.address("192.168.1.80");
         assertThat(one.addresses(lan.id(), "dns")).containsExactly(y);
         assertThat(one.addresses(lan.id(), "tasks.dns")).containsExactly(y);
         assertThat(one.name(lan.id(), y)).contains("dns.2");
-        assertThat(differences(new GivenAddress(WEB.id(), y, "other", false))).isEmpty();
+        assertThat(differences(new AllocatedAddress(WEB.id(), y, "other", false)))
+                .isEmpty();
         other.leave(lan.id(), "y");
         assertThat(one.addresses(lan.id(), "dns")).isEmpty();
         assertThat(folder.resolve("a")).isEmptyDirectory();
     }
 
     @Test
-    void anEncryptedNetworkIsNotThereWithoutKeysOrAKernelThatEncrypts() throws IOException {
+    void encryptedNetworkRequiresKeysAndEsp() throws IOException {
         OverlayNetwork secret =
                 new OverlayNetwork("secret0000000000000000000", "secret", WEB.segments(), 0, false, false, true);
-        one.place(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
         NetworkNamespace x = container("x");
         assertThatThrownBy(() -> one.join(secret, endpoint("x", "10.0.1.2/24"), x))
                 .isInstanceOf(IOException.class)
@@ -365,9 +368,9 @@ final class ClusterNetworksTest {
     }
 
     @Test
-    void publishedPortsLeadToTasksWhereverTheyAre() throws IOException {
-        one.place(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
-        other.place(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
+    void publishedPortsReachTasksOnAnyNode() throws IOException {
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
         assertThat(servicesOfOne.inIngress).isTrue();
         assertThat(servicesOfOne.peers).containsExactly(Subnet.address("192.0.2.2"));
         assertThat(reaches(NetworkNamespace.at(folder.resolve("a/balancer")), "10.0.0.3"))
@@ -378,9 +381,9 @@ final class ClusterNetworksTest {
         assertThat(one.addresses(INGRESS.id(), "shop")).isEmpty();
         InetAddress task = Subnet.address("10.0.0.4");
         assertThat(servicesOfOne.published.get("s1"))
-                .containsExactly(new Task(task, true, new Place.Here(Subnet.address("172.18.0.2"))));
+                .containsExactly(new Task(task, true, new Location.Local(Subnet.address("172.18.0.2"))));
         assertThat(servicesOfOther.published.get("s1"))
-                .containsExactly(new Task(task, true, new Place.Peer(Subnet.address("192.0.2.1"))));
+                .containsExactly(new Task(task, true, new Location.SkepNode(Subnet.address("192.0.2.1"))));
         one.leave(INGRESS.id(), "x");
         assertThat(servicesOfOther.published).isEmpty();
 
@@ -391,9 +394,9 @@ final class ClusterNetworksTest {
     }
 
     @Test
-    void aNewProcessTakesOverWhatRunsAndTrafficGoesOn() throws IOException {
-        one.place(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
-        other.place(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
+    void restartAdoptsContainersWithoutInterruptingTraffic() throws IOException {
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
         NetworkNamespace x = container("x");
         one.join(WEB, endpoint("x", "10.0.1.2/24"), x);
         one.join(WEB, endpoint("gone", "10.0.1.9/24"), container("gone"));
@@ -409,13 +412,13 @@ final class ClusterNetworksTest {
         one.adopt(INGRESS, endpoint("published", "10.0.0.9/24"), published);
         one.deleteOthers();
         assertThat(reaches(y, "10.0.1.2")).isTrue();
-        one.place(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
         assertThat(reaches(x, "10.0.1.3")).isTrue();
         assertThat(run(NetworkNamespace.at(folder.resolve("gone")), "ip", "-o", "link"))
                 .doesNotContain("eth0");
         assertThat(reaches(NetworkNamespace.at(folder.resolve("a/balancer")), "10.0.0.9"))
                 .isTrue();
-        one.announce(WEB.id(), "x", Announcement.ofContainer("x", Set.of("box")));
+        one.announce(WEB.id(), "x", EndpointAnnouncement.ofContainer("x", Set.of("box")));
         assertThat(other.addresses(WEB.id(), "box")).containsExactly(Subnet.address("10.0.1.2"));
         one.leave(WEB.id(), "x");
         assertThat(folder.resolve("a/overlay-web000000000")).doesNotExist();

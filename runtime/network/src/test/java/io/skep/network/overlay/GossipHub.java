@@ -16,10 +16,10 @@ final class GossipHub {
     private final List<Node> nodes = new ArrayList<>();
     private int number;
 
-    Gossip open(ClusterPlace place, Gossip.Listener listener) {
+    Gossip open(NodeNetworkConfig place, Gossip.Listener listener) {
         Node node = new Node("node" + ++number, place.advertised(), listener);
         nodes.add(node);
-        tellMembers();
+        notifyMembers();
         return node;
     }
 
@@ -29,7 +29,7 @@ final class GossipHub {
             if (dead.address.equals(address)) {
                 nodes.remove(dead);
                 // Who is there may be told before what is gone with it.
-                tellMembers();
+                notifyMembers();
                 dead.entries
                         .values()
                         .forEach(entry -> nodes.stream()
@@ -41,11 +41,11 @@ final class GossipHub {
         }
     }
 
-    private void tellMembers() {
+    private void notifyMembers() {
         Map<String, Gossip.Member> members = nodes.stream()
                 .collect(Collectors.toMap(
                         each -> each.name, each -> new Gossip.Member(each.name, each.address, Gossip.META)));
-        nodes.forEach(each -> each.listener.members(members));
+        nodes.forEach(each -> each.listener.membersChanged(members));
     }
 
     private final class Node implements Gossip {
@@ -68,12 +68,12 @@ final class GossipHub {
         }
 
         @Override
-        public void keys(List<Key> keys) {
+        public void setKeys(List<Key> keys) {
             // Nothing here is secret.
         }
 
         @Override
-        public void seeds(List<InetAddress> managers) {
+        public void setSeeds(List<InetAddress> managers) {
             // Everybody is known.
         }
 
@@ -114,14 +114,14 @@ final class GossipHub {
         }
 
         @Override
-        public void note(Entry entry) {
+        public void acknowledge(Entry entry) {
             nodes.stream()
                     .filter(each -> each.name.equals(entry.owner()))
-                    .forEach(each -> each.listener.noted(entry.networkId(), entry.key(), name));
+                    .forEach(each -> each.listener.acknowledged(entry.networkId(), entry.key(), name));
         }
 
         @Override
-        public void depart() {
+        public void leaveCluster() {
             close();
         }
 
@@ -129,7 +129,7 @@ final class GossipHub {
         public void close() {
             List.copyOf(joined).forEach(this::leave);
             nodes.remove(this);
-            tellMembers();
+            notifyMembers();
         }
     }
 }

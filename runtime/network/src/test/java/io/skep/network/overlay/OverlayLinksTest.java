@@ -3,12 +3,12 @@ package io.skep.network.overlay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.network.TestHosts;
-import io.skep.network.kernel.Differences;
-import io.skep.network.kernel.FilterComparison;
 import io.skep.network.kernel.Ipsec;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.kernel.Tunnels;
+import io.skep.network.kernel.VxlanLinks;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -90,7 +90,7 @@ final class OverlayLinksTest {
     private NetworkNamespace container(OverlayLinks links, String name, String... addresses) throws IOException {
         NetworkNamespace container = NetworkNamespace.create(folder.resolve(name));
         List<Subnet> parsed = List.of(addresses).stream().map(Subnet::parse).toList();
-        links.plug(container, "veth" + name, "eth0", hardware(name), parsed);
+        links.addVeth(container, "veth" + name, "eth0", hardware(name), parsed);
         return container;
     }
 
@@ -98,8 +98,8 @@ final class OverlayLinksTest {
         return "02:42:00:00:00:6" + name;
     }
 
-    private static Tunnels.Peer peer(String address, String name, String end) {
-        return new Tunnels.Peer(Subnet.address(address), hardware(name), Subnet.address(end));
+    private static VxlanLinks.Peer peer(String address, String name, String end) {
+        return new VxlanLinks.Peer(Subnet.address(address), hardware(name), Subnet.address(end));
     }
 
     private static boolean reaches(NetworkNamespace from, String address) throws IOException {
@@ -116,18 +116,18 @@ final class OverlayLinksTest {
             container(there, "d", "10.0.2.5/24");
             assertThat(reaches(a, "10.0.2.3")).isTrue();
 
-            here.put(peer("10.0.1.4", "c", "192.0.2.2"));
-            here.put(peer("fd00:9::4", "c", "192.0.2.2"));
-            here.put(peer("10.0.2.5", "d", "192.0.2.2"));
-            there.put(peer("10.0.1.2", "a", "192.0.2.1"));
-            there.put(peer("fd00:9::2", "a", "192.0.2.1"));
+            here.putPeer(peer("10.0.1.4", "c", "192.0.2.2"));
+            here.putPeer(peer("fd00:9::4", "c", "192.0.2.2"));
+            here.putPeer(peer("10.0.2.5", "d", "192.0.2.2"));
+            there.putPeer(peer("10.0.1.2", "a", "192.0.2.1"));
+            there.putPeer(peer("fd00:9::2", "a", "192.0.2.1"));
             assertThat(reaches(a, "10.0.1.4")).isTrue();
             assertThat(reaches(a, "10.0.2.5")).isTrue();
             assertThat(reaches(a, "fd00:9::4")).isTrue();
             assertThat(run(a, "ip", "-o", "link", "show", "eth0")).contains("mtu 1450");
 
-            here.forget(Subnet.address("10.0.1.4"));
-            assertThat(here.known()).doesNotContain(Subnet.address("10.0.1.4"));
+            here.removePeer(Subnet.address("10.0.1.4"));
+            assertThat(here.peerAddresses()).doesNotContain(Subnet.address("10.0.1.4"));
             run(a, "ip", "neigh", "flush", "all");
             assertThat(reaches(a, "10.0.1.4")).isFalse();
         }
@@ -144,31 +144,32 @@ final class OverlayLinksTest {
         NetworkNamespace a;
         try (OverlayLinks plain = open(one, "here")) {
             a = container(plain, "a", "10.0.1.2/24");
-            plain.put(peer("10.0.1.4", "c", "192.0.2.2"));
+            plain.putPeer(peer("10.0.1.4", "c", "192.0.2.2"));
         }
         assertThat(TestHosts.pings(a, "10.0.1.4")).isFalse();
         String before = unexpectedPackets(other);
         assertThat(before.strip()).isNotEqualTo("0");
 
         Ipsec ipsec = new Ipsec(one);
-        Ipsec.Paths paths = new Ipsec.Paths(Subnet.address("192.0.2.1"), 4789, List.of(), Set.of(), Set.of(4097, 4098));
+        Ipsec.Config paths =
+                new Ipsec.Config(Subnet.address("192.0.2.1"), 4789, List.of(), Set.of(), Set.of(4097, 4098));
         ipsec.apply(paths, true);
         OverlayNetwork secret = new OverlayNetwork("n1", "web", NETWORK.segments(), 0, false, false, true);
         try (OverlayLinks here =
                 OverlayLinks.open(one, folder.resolve("here"), "skep test", secret, 4789, 1424, false)) {
-            assertThat(here.known()).containsExactly(Subnet.address("10.0.1.4"));
+            assertThat(here.peerAddresses()).containsExactly(Subnet.address("10.0.1.4"));
             for (String damage : List.of("nft flush ruleset", "ip xfrm policy flush")) {
                 TestHosts.sh(one, damage);
                 assertThat(TestHosts.pings(a, "10.0.1.4")).isFalse();
                 assertThat(unexpectedPackets(other)).as(damage).isEqualTo(before);
-                Differences differences = Differences.repairing(Map.of(), true, _ -> true);
-                try (FilterComparison comparison = new FilterComparison(folder.resolve("drafts"), differences)) {
+                NetworkDiff differences = NetworkDiff.repairing(Map.of(), true, _ -> true);
+                try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
                     ipsec.compare(comparison, paths);
                 }
-                assertThat(differences.repairs()).singleElement().returns(null, Differences.Repair::failure);
+                assertThat(differences.repairs()).singleElement().returns(null, NetworkDiff.Repair::failure);
             }
             // Without both, it would.
-            ipsec.apply(new Ipsec.Paths(paths.local(), 4789, List.of(), Set.of(), Set.of()), true);
+            ipsec.apply(new Ipsec.Config(paths.local(), 4789, List.of(), Set.of(), Set.of()), true);
             assertThat(TestHosts.sh(one, "ip xfrm policy; nft list ruleset")).isBlank();
             assertThat(TestHosts.pings(a, "10.0.1.4")).isFalse();
             assertThat(unexpectedPackets(other)).isNotEqualTo(before);
@@ -176,24 +177,24 @@ final class OverlayLinksTest {
     }
 
     @Test
-    void whoOpensItAgainFindsWhatIsThereAndTrafficGoesOn() throws IOException {
+    void reopeningKeepsStateAndTraffic() throws IOException {
         NetworkNamespace a;
         try (OverlayLinks here = open(one, "here");
                 OverlayLinks there = open(other, "there")) {
             a = container(here, "a", "10.0.1.2/24");
             container(there, "c", "10.0.1.4/24");
-            here.put(peer("10.0.1.4", "c", "192.0.2.2"));
-            there.put(peer("10.0.1.2", "a", "192.0.2.1"));
+            here.putPeer(peer("10.0.1.4", "c", "192.0.2.2"));
+            there.putPeer(peer("10.0.1.2", "a", "192.0.2.1"));
         }
         assertThat(reaches(a, "10.0.1.4")).isTrue();
         OverlayLinks again = open(one, "here");
-        assertThat(again.known()).containsExactly(Subnet.address("10.0.1.4"));
-        again.unplugOthers(Set.of("vetha"));
+        assertThat(again.peerAddresses()).containsExactly(Subnet.address("10.0.1.4"));
+        again.deleteOtherVeths(Set.of("vetha"));
         assertThat(reaches(a, "10.0.1.4")).isTrue();
-        again.unplugOthers(Set.of());
+        again.deleteOtherVeths(Set.of());
         assertThat(run(a, "ip", "-o", "link")).doesNotContain("eth0");
         again.delete();
-        assertThat(NetworkNamespace.isAt(folder.resolve("here"))).isFalse();
+        assertThat(NetworkNamespace.existsAt(folder.resolve("here"))).isFalse();
         // Nothing is left that would stand in the way of the next.
         open(one, "here").close();
     }

@@ -7,9 +7,9 @@ import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.gossip.Gossip;
 import io.skep.gossip.GossipNode;
+import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortReservations;
-import io.skep.network.kernel.Programs;
 import io.skep.network.kernel.Subnet;
 import io.skep.network.probe.PathProbe.Replies;
 import io.skep.network.probe.PathProbe.Reply;
@@ -56,7 +56,7 @@ final class DataPathMonitorTest {
     }
 
     private static void sh(NetworkNamespace where, String script) throws IOException {
-        var _ = Programs.run(where, script, "sh", "-e");
+        var _ = NamespaceCommands.run(where, script, "sh", "-e");
     }
 
     /** Returns the host's namespace in the ingress network. */
@@ -82,7 +82,7 @@ final class DataPathMonitorTest {
         return balancer;
     }
 
-    private static final class Deaf implements Gossip.Listener {
+    private static final class NoOpListener implements Gossip.Listener {
         @Override
         public void put(Gossip.Entry entry) {}
 
@@ -90,7 +90,7 @@ final class DataPathMonitorTest {
         public void removed(Gossip.Entry entry) {}
 
         @Override
-        public void members(Map<String, Gossip.Member> byName) {}
+        public void membersChanged(Map<String, Gossip.Member> byName) {}
     }
 
     @Test
@@ -100,9 +100,10 @@ final class DataPathMonitorTest {
         sh(a, "ip link add eth0 type veth peer name eth0 netns " + b.path());
         ProbeTargets swarm = new ProbeTargets(KEYS, 4789, join(a, 1), List.of(MEMBER));
         var _ = join(b, 2);
-        Gossip gossip = b.run(() -> new GossipNode("b", new InetSocketAddress(GossipNode.PORT), PEER, new Deaf()));
+        Gossip gossip =
+                b.run(() -> new GossipNode("b", new InetSocketAddress(GossipNode.PORT), PEER, new NoOpListener()));
         open.add(gossip);
-        gossip.keys(KEYS);
+        gossip.setKeys(KEYS);
         DataPathMonitor monitor = new DataPathMonitor(a, () -> Optional.of(swarm), conditions);
         monitor.managers(List.of(new InetSocketAddress(PEER, 2377)));
         assertThat(monitor.check()).isEmpty();

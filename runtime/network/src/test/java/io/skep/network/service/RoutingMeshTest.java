@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.network.kernel.Differences;
-import io.skep.network.kernel.FilterComparison;
 import io.skep.network.kernel.Firewall;
+import io.skep.network.kernel.NetworkDiff;
+import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.PortReservations;
 import io.skep.network.kernel.Subnet;
-import io.skep.network.service.Machines.Connection;
 import io.skep.network.service.ServiceNetwork.Ingress;
-import io.skep.network.service.ServiceNetwork.Place;
+import io.skep.network.service.ServiceNetwork.Location;
 import io.skep.network.service.ServiceNetwork.Port;
 import io.skep.network.service.ServiceNetwork.Task;
+import io.skep.network.service.TestNamespaces.Connection;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.DatagramPacket;
@@ -53,13 +53,13 @@ final class RoutingMeshTest {
     private Path folder;
 
     private final NodeConditions conditions = new NodeConditions(InstantSource.system());
-    private Machines machines;
+    private TestNamespaces machines;
     private RoutingMesh a;
     private RoutingMesh b;
 
     @BeforeEach
-    void makeMachines() throws IOException {
-        machines = new Machines(folder);
+    void createNamespaces() throws IOException {
+        machines = new TestNamespaces(folder);
         machines.bridge("switch", "br0");
         machines.plug("client", "eth0", "10.0.0.100/24", "switch", "br0");
         a = host("a", 1);
@@ -111,7 +111,7 @@ final class RoutingMeshTest {
     }
 
     @AfterEach
-    void end() throws Exception {
+    void tearDown() throws Exception {
         a.close();
         b.close();
         machines.close();
@@ -121,39 +121,39 @@ final class RoutingMeshTest {
         return new Task(
                 InetAddress.ofLiteral("10.0.0.10" + host),
                 enabled,
-                new Place.Here(InetAddress.ofLiteral("172.18.0.3")));
+                new Location.Local(InetAddress.ofLiteral("172.18.0.3")));
     }
 
     private static Task at(int host, boolean enabled) {
         return new Task(
                 InetAddress.ofLiteral("10.0.0.10" + host),
                 enabled,
-                new Place.Peer(InetAddress.ofLiteral("10.0.0." + host)));
+                new Location.SkepNode(InetAddress.ofLiteral("10.0.0." + host)));
     }
 
     private void udp(String from, String to, String answer) throws IOException {
         try (DatagramSocket socket = machines.datagrams(from)) {
-            assertThat(Machines.ask(socket, to, 8080)).isEqualTo(answer);
+            assertThat(TestNamespaces.request(socket, to, 8080)).isEqualTo(answer);
         }
     }
 
     @Test
-    void aTaskOnAnotherNodeSeesWhoAsks() throws IOException {
+    void remoteTaskSeesClientAddress() throws IOException {
         a.publish("s1", "web", PORTS, List.of(at(2, true)));
         b.publish("s1", "web", PORTS, List.of(here(2, true)));
         for (String host : List.of("10.0.0.1", "10.0.0.2")) {
-            assertThat(machines.ask("client", host, 8080)).isEqualTo("task-b 10.0.0.100");
+            assertThat(machines.request("client", host, 8080)).isEqualTo("task-b 10.0.0.100");
             udp("client", host, "task-b 10.0.0.100");
         }
         // The host itself, and a container of it that has the same address as the task.
-        assertThat(machines.ask("a", "10.0.0.1", 8080)).isEqualTo("task-b 10.0.0.1");
-        assertThat(machines.ask("a", "127.0.0.1", 8080)).isEqualTo("task-b 10.0.0.1");
+        assertThat(machines.request("a", "10.0.0.1", 8080)).isEqualTo("task-b 10.0.0.1");
+        assertThat(machines.request("a", "127.0.0.1", 8080)).isEqualTo("task-b 10.0.0.1");
         udp("a", "127.0.0.1", "task-b 10.0.0.1");
-        assertThat(machines.ask("task-a", "10.0.0.1", 8080)).startsWith("task-b ");
+        assertThat(machines.request("task-a", "10.0.0.1", 8080)).startsWith("task-b ");
         udp("task-a", "10.0.0.1", "task-b 250.0.0.201");
         try (Connection connection = machines.connect("client", "10.0.0.1", 8080)) {
             String much = "x".repeat(300_000);
-            assertThat(connection.say(much)).isEqualTo(much);
+            assertThat(connection.exchange(much)).isEqualTo(much);
         }
     }
 
@@ -190,7 +190,7 @@ final class RoutingMeshTest {
     }
 
     @Test
-    void whoAsksBeforeTheNodeOfATaskLeadsToItIsAnsweredWhenItDoes() throws Exception {
+    void earlyConnectionSucceedsOnceTaskIsRoutable() throws Exception {
         a.publish("s1", "web", PORTS, List.of(at(2, true)));
         try (Socket socket = clientAtOnePort()) {
             FutureTask<String> answer = new FutureTask<>(() -> {
@@ -207,14 +207,14 @@ final class RoutingMeshTest {
     }
 
     @Test
-    void clientsWithIpv6ReachATaskByThisProcess() throws IOException {
+    void relaysIpv6Clients() throws IOException {
         machines.run("a", "ip address add fd00::1/64 dev eth0 nodad");
         machines.run("a", "ip address add fd00::2/64 dev eth0 nodad");
         machines.run("client", "ip address add fd00::100/64 dev eth0 nodad");
         a.publish("s1", "web", PORTS, List.of(at(2, true)));
         b.publish("s1", "web", PORTS, List.of(here(2, true)));
-        assertThat(machines.ask("client", "fd00::1", 8080)).isEqualTo("task-b 10.0.0.1");
-        assertThat(machines.ask("a", "::1", 8080)).isEqualTo("task-b 10.0.0.1");
+        assertThat(machines.request("client", "fd00::1", 8080)).isEqualTo("task-b 10.0.0.1");
+        assertThat(machines.request("a", "::1", 8080)).isEqualTo("task-b 10.0.0.1");
         // A client that says nothing and tells so at once.
         assertThat(machines.run("a", "busybox nc -w 5 ::1 8080")).isEqualTo("task-b 10.0.0.1\n");
         Path much = Files.writeString(
@@ -226,50 +226,50 @@ final class RoutingMeshTest {
     }
 
     @Test
-    void aTaskOnTheSameNodeSeesWhoAsks() throws IOException {
+    void localTaskSeesClientAddress() throws IOException {
         a.publish("s1", "web", PORTS, List.of(here(1, true)));
-        assertThat(machines.ask("client", "10.0.0.1", 8080)).isEqualTo("task-a 10.0.0.100");
+        assertThat(machines.request("client", "10.0.0.1", 8080)).isEqualTo("task-a 10.0.0.100");
         udp("client", "10.0.0.1", "task-a 10.0.0.100");
-        assertThat(machines.ask("a", "10.0.0.1", 8080)).startsWith("task-a ");
-        assertThat(machines.ask("a", "127.0.0.1", 8080)).startsWith("task-a ");
-        assertThat(machines.ask("task-a", "10.0.0.1", 8080)).startsWith("task-a ");
+        assertThat(machines.request("a", "10.0.0.1", 8080)).startsWith("task-a ");
+        assertThat(machines.request("a", "127.0.0.1", 8080)).startsWith("task-a ");
+        assertThat(machines.request("task-a", "10.0.0.1", 8080)).startsWith("task-a ");
     }
 
     @Test
-    void tasksTakeTurnsAndLeaveWithoutALoss() throws IOException {
+    void balancesRoundRobinAndDrainsWithoutLoss() throws IOException {
         List<Task> both = List.of(here(1, true), at(2, true));
         a.publish("s1", "web", PORTS, both);
         b.publish("s1", "web", PORTS, List.of(here(2, true)));
-        assertThat(List.of(machines.ask("client", "10.0.0.1", 8080), machines.ask("client", "10.0.0.1", 8080)))
+        assertThat(List.of(machines.request("client", "10.0.0.1", 8080), machines.request("client", "10.0.0.1", 8080)))
                 .containsExactlyInAnyOrder("task-a 10.0.0.100", "task-b 10.0.0.100");
         a.publish("s1", "web", PORTS, List.of(here(1, false), at(2, true)));
         try (Connection connection = machines.connect("client", "10.0.0.1", 8080);
                 DatagramSocket socket = machines.datagrams("client")) {
             assertThat(connection.first).startsWith("task-b");
-            assertThat(Machines.ask(socket, "10.0.0.1", 8080)).startsWith("task-b");
+            assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-b");
             a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, false)));
-            assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("task-a");
-            assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("task-a");
-            assertThat(connection.say("still there")).isEqualTo("still there");
+            assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
+            assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
+            assertThat(connection.exchange("still there")).isEqualTo("still there");
             // The engine ends; what it made works on, and the next one takes it over.
             a.close();
-            assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("task-a");
+            assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
             a = mesh("a");
             a.publish("s1", "web", PORTS, List.of(at(2, true)));
             join(a, 1);
-            assertThat(connection.say("again")).isEqualTo("again");
-            assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("task-b");
+            assertThat(connection.exchange("again")).isEqualTo("again");
+            assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-b");
             // The task is gone: who has a connection to it learns that, and packets go to another one.
             a.publish("s1", "web", PORTS, List.of(here(1, true)));
-            assertThatThrownBy(() -> connection.say("gone")).isInstanceOf(IOException.class);
-            assertThat(Machines.ask(socket, "10.0.0.1", 8080)).startsWith("task-a");
+            assertThatThrownBy(() -> connection.exchange("gone")).isInstanceOf(IOException.class);
+            assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-a");
         }
     }
 
     @Test
-    void aServiceWithoutTasksRefusesAndItsPortIsFreeWhenItGoes() throws IOException {
+    void serviceWithoutTasksRefusesConnectionsAndRemovalFreesPort() throws IOException {
         a.publish("s1", "web", PORTS, List.of(at(2, false)));
-        assertThatThrownBy(() -> machines.ask("client", "10.0.0.1", 8080)).isInstanceOf(ConnectException.class);
+        assertThatThrownBy(() -> machines.request("client", "10.0.0.1", 8080)).isInstanceOf(ConnectException.class);
         assertThatThrownBy(() -> machines.get("a").run(() -> new ServerSocket(8080)))
                 .hasMessageContaining("in use");
         a.unpublish("s1");
@@ -277,11 +277,11 @@ final class RoutingMeshTest {
     }
 
     @Test
-    void aPortOfAnotherProgramIsLeftToIt() throws IOException {
+    void doesNotTakePortOfAnotherProcess() throws IOException {
         machines.serve("a", 8080);
         a.publish("s1", "web", List.of(new Port("tcp", 8080, 80), new Port("tcp", 8081, 80)), List.of(here(1, true)));
-        assertThat(machines.ask("client", "10.0.0.1", 8080)).startsWith("a ");
-        assertThat(machines.ask("client", "10.0.0.1", 8081)).startsWith("task-a ");
+        assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("a ");
+        assertThat(machines.request("client", "10.0.0.1", 8081)).startsWith("task-a ");
     }
 
     @Test
@@ -290,7 +290,7 @@ final class RoutingMeshTest {
         try (ServerSocket _ = machines.get("a").run(() -> new ServerSocket(8080))) {
             a.publish("s1", "web", PORTS, List.of(here(1, true)));
             b.publish("s1", "web", PORTS, List.of(at(1, true)));
-            assertThat(machines.ask("client", "10.0.0.2", 8080)).isEqualTo("task-a 10.0.0.100");
+            assertThat(machines.request("client", "10.0.0.2", 8080)).isEqualTo("task-a 10.0.0.100");
             assertThat(conditions.all()).singleElement().satisfies(active -> {
                 assertThat(active.condition().type()).isEqualTo(NodeCondition.Type.PORT_CONFLICT);
                 assertThat(active.condition().message())
@@ -302,7 +302,7 @@ final class RoutingMeshTest {
         assertThat(conditions.all()).isEmpty();
         // Waits for the update that cleared the condition.
         assertThat(differences()).isEmpty();
-        assertThat(machines.ask("client", "10.0.0.1", 8080)).isEqualTo("task-a 10.0.0.100");
+        assertThat(machines.request("client", "10.0.0.1", 8080)).isEqualTo("task-a 10.0.0.100");
     }
 
     @Test
@@ -321,7 +321,7 @@ final class RoutingMeshTest {
                         () -> new Firewall.Rules(
                                 List.of(new Firewall.Bridge(
                                         "gateway", List.of(Subnet.parse("172.18.0.1/16")), false, true)),
-                                List.of(new Firewall.Published(
+                                List.of(new Firewall.PortMapping(
                                         "tcp", InetAddress.ofLiteral("0.0.0.0"), 9090, task, 80)),
                                 List.of()))
                 .apply();
@@ -329,15 +329,15 @@ final class RoutingMeshTest {
             machines.run("a", "sysctl -e -w net.bridge.bridge-nf-call-iptables=" + filtered);
             for (String from : List.of("other", "task-a")) {
                 for (String address : List.of("10.0.0.1", "172.18.0.1")) {
-                    assertThat(machines.ask(from, address, 8080)).isEqualTo("task-a 172.18.0.1");
-                    assertThat(machines.ask(from, address, 9090)).isEqualTo("task-a 172.18.0.1");
+                    assertThat(machines.request(from, address, 8080)).isEqualTo("task-a 172.18.0.1");
+                    assertThat(machines.request(from, address, 9090)).isEqualTo("task-a 172.18.0.1");
                     udp(from, address, "task-a 172.18.0.1");
                 }
             }
         }
         try (Connection connection = machines.connect("other", "10.0.0.1", 8080)) {
             String much = "x".repeat(300_000);
-            assertThat(connection.say(much)).isEqualTo(much);
+            assertThat(connection.exchange(much)).isEqualTo(much);
         }
         assertThat(machines.isDropped("other", "172.18.0.3", 80)).isTrue();
     }
@@ -350,7 +350,7 @@ final class RoutingMeshTest {
         a.publish("s1", "web", PORTS, List.of(here(1, true)));
         b.publish("s1", "web", PORTS, List.of(at(1, true)));
         for (String address : List.of("10.0.0.2", "192.168.9.2")) {
-            assertThat(machines.ask("a", address, 8080)).startsWith("task-a ");
+            assertThat(machines.request("a", address, 8080)).startsWith("task-a ");
             udp("a", address, "task-a 250.0.0.202");
         }
     }
@@ -360,11 +360,11 @@ final class RoutingMeshTest {
         b.publish("s1", "web", PORTS, List.of(here(2, true)));
         a.publish("s1", "web", PORTS, List.of(here(1, true)));
         try (DatagramSocket socket = machines.datagrams("client")) {
-            assertThat(Machines.ask(socket, "10.0.0.1", 8080)).startsWith("task-a");
+            assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-a");
             a.unpublish("s1");
-            Machines.send(socket, "10.0.0.1", 8080);
+            TestNamespaces.send(socket, "10.0.0.1", 8080);
             a.publish("s1", "web", PORTS, List.of(at(2, true)));
-            assertThat(Machines.ask(socket, "10.0.0.1", 8080)).startsWith("task-b");
+            assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-b");
         }
     }
 
@@ -373,7 +373,7 @@ final class RoutingMeshTest {
         a.publish("s1", "web", PORTS, List.of(at(2, true)));
         b.publish("s1", "web", PORTS, List.of(here(2, true)));
         machines.nft("task-b", "table ip loss { chain in { type filter hook input priority 0; drop; }; }");
-        FutureTask<String> answer = new FutureTask<>(() -> machines.ask("client", "10.0.0.1", 8080));
+        FutureTask<String> answer = new FutureTask<>(() -> machines.request("client", "10.0.0.1", 8080));
         Thread.ofPlatform().start(answer);
         while (!machines.run("a", "cat /proc/net/nf_conntrack").contains("SYN_SENT")) {
             assertThat(answer.isDone()).isFalse();
@@ -385,7 +385,7 @@ final class RoutingMeshTest {
     }
 
     @Test
-    void theTunnelLeadsToNothingButPublishedPorts() throws IOException {
+    void tunnelCarriesOnlyPublishedPorts() throws IOException {
         machines.serve("a", 22);
         machines.run("b", "ip route add 10.0.0.1/32 via 252.0.0.1 dev skep-mesh table 7");
         machines.run("b", "ip route add 172.18.0.3/32 via 252.0.0.1 dev skep-mesh table 7");
@@ -400,7 +400,7 @@ final class RoutingMeshTest {
                         machines.get("a").run(() -> new DatagramSocket(53, InetAddress.ofLiteral("127.0.0.1")));
                 DatagramSocket remote = machines.datagrams("b")) {
             machines.run("b", "ip route add 198.51.100.1 via 252.0.0.1");
-            Machines.send(remote, "198.51.100.1", 53);
+            TestNamespaces.send(remote, "198.51.100.1", 53);
             local.setSoTimeout(200);
             assertThatThrownBy(() -> local.receive(new DatagramPacket(new byte[1], 1)))
                     .hasMessageContaining("timed out");
@@ -408,7 +408,7 @@ final class RoutingMeshTest {
     }
 
     @Test
-    void whatSomebodyBreaksIsRepaired() throws IOException {
+    void repairsExternalDamage() throws IOException {
         addBalancer();
         a.publish("s1", "web", PORTS, List.of(here(1, true)));
         b.publish("s1", "web", PORTS, List.of(at(1, true)));
@@ -425,8 +425,8 @@ final class RoutingMeshTest {
                 "sysctl -w net.ipv4.conf.skep-mesh.rp_filter=1")) {
             machines.run("a", damage);
             assertThat(repair()).as(damage).isNotEmpty().allMatch(repair -> repair.failure() == null);
-            assertThat(machines.ask("client", "10.0.0.2", 8080)).as(damage).isEqualTo("task-a 10.0.0.100");
-            assertThat(machines.ask("task-a", "10.0.0.1", 8080)).as(damage).startsWith("task-a ");
+            assertThat(machines.request("client", "10.0.0.2", 8080)).as(damage).isEqualTo("task-a 10.0.0.100");
+            assertThat(machines.request("task-a", "10.0.0.1", 8080)).as(damage).startsWith("task-a ");
         }
         assertThat(differences()).isEmpty();
     }
@@ -444,25 +444,29 @@ final class RoutingMeshTest {
                 .contains("proto kernel");
     }
 
-    private List<Differences.Repair> repair() throws IOException {
-        Differences differences = Differences.repairing(Map.of(), true, _ -> true);
-        try (FilterComparison comparison = new FilterComparison(folder.resolve("drafts"), differences)) {
+    private List<NetworkDiff.Repair> repair() throws IOException {
+        NetworkDiff differences = NetworkDiff.repairing(Map.of(), true, _ -> true);
+        try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
             a.compare(comparison);
         }
         return differences.repairs();
     }
 
     @Test
-    void aTaskOnAStockEngineIsReachedByTheIngressNetwork() throws IOException {
+    void reachesDockerEngineTaskThroughIngressNetwork() throws IOException {
         addBalancer();
         machines.plug("stock", "eth0", "10.0.0.150/24", "overlay", "br0");
         machines.serve("stock", 8080);
-        a.publish("s1", "web", PORTS, List.of(new Task(InetAddress.ofLiteral("10.0.0.150"), true, new Place.Stock())));
+        a.publish(
+                "s1",
+                "web",
+                PORTS,
+                List.of(new Task(InetAddress.ofLiteral("10.0.0.150"), true, new Location.DockerNode())));
         for (String from : List.of("client", "a", "task-a")) {
-            assertThat(machines.ask(from, "10.0.0.1", 8080)).isEqualTo("stock 10.0.0.201");
+            assertThat(machines.request(from, "10.0.0.1", 8080)).isEqualTo("stock 10.0.0.201");
             udp(from, "10.0.0.1", "stock 10.0.0.201");
         }
-        assertThat(machines.ask("a", "127.0.0.1", 8080)).isEqualTo("stock 10.0.0.201");
+        assertThat(machines.request("a", "127.0.0.1", 8080)).isEqualTo("stock 10.0.0.201");
         // The way into the ingress network is for published ports only, and there is none out of it.
         assertThat(machines.isDropped("task-a", "251.0.0.150", 8080)).isTrue();
         machines.run("stock", "ip route add default via 10.0.0.201");
@@ -472,7 +476,7 @@ final class RoutingMeshTest {
     }
 
     @Test
-    void whatSomebodyBreaksIsNamed() throws IOException {
+    void reportsExternalDamage() throws IOException {
         a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, true)));
         assertThat(differences()).isEmpty();
         machines.run("a", "nft flush chain ip skep_mesh forward");
@@ -491,15 +495,15 @@ final class RoutingMeshTest {
     }
 
     private List<String> differences() throws IOException {
-        Differences differences = new Differences(Map.of());
-        try (FilterComparison comparison = new FilterComparison(folder.resolve("drafts"), differences)) {
+        NetworkDiff differences = new NetworkDiff(Map.of());
+        try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
             a.compare(comparison);
         }
-        return differences.found().stream().map(Differences.Difference::what).toList();
+        return differences.found().stream().map(NetworkDiff.Difference::problem).toList();
     }
 
     @Test
-    void nothingIsLeftWhenTheNodeLeaves() throws IOException {
+    void leavingRemovesAllKernelState() throws IOException {
         Set<String> joined = state();
         a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, true)));
         assertThat(state()).contains("250.0.0.102 dev skep-mesh lladdr 02:5b:0a:00:00:02 PERMANENT");

@@ -1,7 +1,7 @@
 package io.skep.daemon.config;
 
 import io.skep.engine.record.HostConfig;
-import io.skep.image.oci.RegistrySettings;
+import io.skep.image.distribution.RegistrySettings;
 import io.skep.network.NetworkSettings;
 import io.skep.network.kernel.Subnet;
 import io.skep.wire.GenericResource;
@@ -16,15 +16,15 @@ import java.util.Optional;
  *
  * @param pidFile empty for {@code --pidfile ""}
  * @param socketGroup the group that owns the Unix sockets
- * @param groupChosen whether the group was set explicitly, in which case it is an error if it does not exist
+ * @param groupExplicit whether the group was set explicitly, in which case it is an error if it does not exist
  * @param labels in the order given
  * @param auditSyslog the syslog address that also receives the audit log, or empty
  * @param shutdownTimeout empty for no limit
  */
 public record Configuration(
-        List<Host> hosts,
+        List<ListenHost> hosts,
         String socketGroup,
-        boolean groupChosen,
+        boolean groupExplicit,
         Tls tls,
         boolean insecurePlainTcp,
         String minApiVersion,
@@ -51,7 +51,7 @@ public record Configuration(
         return new Configuration(
                 hosts,
                 socketGroup,
-                groupChosen,
+                groupExplicit,
                 tls,
                 insecurePlainTcp,
                 minApiVersion,
@@ -116,7 +116,7 @@ public record Configuration(
     /**
      * Container engine settings.
      *
-     * @param wanted whether this node runs containers
+     * @param enabled whether this node runs containers
      * @param containerd the socket of an existing containerd, or empty to start a managed one
      * @param runtimes OCI runtime commands with their arguments, by name; includes runc
      * @param defaultRuntime a runtime name, crun, or empty to detect one
@@ -125,7 +125,7 @@ public record Configuration(
      * @param buildCacheBytes the size limit of the build cache
      */
     public record Engine(
-            boolean wanted,
+            boolean enabled,
             String containerd,
             Map<String, String> runtimes,
             String defaultRuntime,

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /** One or more configuration errors, each on one line with its location, reason and fix. */
 public final class ConfigurationException extends RuntimeException {
     private final boolean usage;
-    private final @Nullable Key key;
+    private final @Nullable ConfigKey key;
 
-    private ConfigurationException(String message, boolean usage, @Nullable Key key) {
+    private ConfigurationException(String message, boolean usage, @Nullable ConfigKey key) {
         super(message);
         this.usage = usage;
         this.key = key;
@@ -30,7 +30,7 @@ public final class ConfigurationException extends RuntimeException {
     }
 
     /** Makes one for the value of one key. */
-    static ConfigurationException value(Key key, String message) {
+    static ConfigurationException value(ConfigKey key, String message) {
         return new ConfigurationException(printable(message), false, key);
     }
 
@@ -46,7 +46,7 @@ public final class ConfigurationException extends RuntimeException {
 
     /** Returns the key whose value is at fault, null when it is not that of one key. */
     @Nullable
-    Key key() {
+    ConfigKey key() {
         return key;
     }
 

@@ -1,9 +1,9 @@
 package io.skep.daemon.config;
 
-import io.skep.certs.WrittenText;
+import io.skep.certs.TextDecoder;
 import io.skep.common.ByteSizes;
-import io.skep.common.Nearest;
-import io.skep.daemon.config.Json.Position;
+import io.skep.common.EditDistance;
+import io.skep.daemon.config.ConfigJson.Position;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
@@ -36,18 +36,18 @@ final class ConfigurationFile {
     /** Has one element of a list without brackets. */
     private static final String SINGLE = "host-gateway-ip";
 
-    private static final Map<String, Key> KEYS = new HashMap<>();
+    private static final Map<String, ConfigKey> KEYS = new HashMap<>();
 
     static {
-        for (Key key : Key.values()) {
+        for (ConfigKey key : ConfigKey.values()) {
             KEYS.put(key.key, key);
         }
-        KEYS.put(SINGLE, Key.HOST_GATEWAY_IPS);
+        KEYS.put(SINGLE, ConfigKey.HOST_GATEWAY_IPS);
     }
 
     private final Path path;
-    private final Map<Key, List<Setting>> settings = new EnumMap<>(Key.class);
-    private final List<ForeignSetting> passed = new ArrayList<>();
+    private final Map<ConfigKey, List<RawSetting>> settings = new EnumMap<>(ConfigKey.class);
+    private final List<IgnoredSetting> passed = new ArrayList<>();
 
     private ConfigurationFile(Path path) {
         this.path = path;
@@ -76,34 +76,34 @@ final class ConfigurationFile {
 
     static ConfigurationFile parse(Path path, byte[] bytes) {
         ConfigurationFile file = new ConfigurationFile(path);
-        Json document;
+        ConfigJson document;
         try {
-            String text = WrittenText.decode(bytes);
+            String text = TextDecoder.decode(bytes);
             if (text.isBlank()) {
                 return file;
             }
-            document = JsonParser.parse(text);
+            document = ConfigJsonParser.parse(text);
         } catch (CharacterCodingException e) {
-            throw file.mistake(new Position(1, 1), "the file is not UTF-8 text");
-        } catch (JsonParser.SyntaxException e) {
-            throw file.mistake(e.position(), String.valueOf(e.getMessage()));
+            throw file.error(new Position(1, 1), "the file is not UTF-8 text");
+        } catch (ConfigJsonParser.SyntaxException e) {
+            throw file.error(e.position(), String.valueOf(e.getMessage()));
         }
-        if (document instanceof Json.Null) {
+        if (document instanceof ConfigJson.Null) {
             return file;
         }
-        if (!(document instanceof Json.Members(Position _, List<Json.Member> members))) {
-            throw file.mistake(document.position(), "the file must contain a JSON object, not " + document.typeName());
+        if (!(document instanceof ConfigJson.Members(Position _, List<ConfigJson.Member> members))) {
+            throw file.error(document.position(), "the file must contain a JSON object, not " + document.typeName());
         }
-        List<ConfigurationException> mistakes = new ArrayList<>();
-        for (Json.Member member : members) {
+        List<ConfigurationException> errors = new ArrayList<>();
+        for (ConfigJson.Member member : members) {
             try {
                 file.add(member);
             } catch (ConfigurationException mistake) {
-                mistakes.add(mistake);
+                errors.add(mistake);
             }
         }
-        if (!mistakes.isEmpty()) {
-            throw ConfigurationException.all(mistakes);
+        if (!errors.isEmpty()) {
+            throw ConfigurationException.all(errors);
         }
         return file;
     }
@@ -113,12 +113,12 @@ final class ConfigurationFile {
         return new ConfigurationFile(path);
     }
 
-    Map<Key, List<Setting>> settings() {
+    Map<ConfigKey, List<RawSetting>> settings() {
         return settings;
     }
 
     /** Returns what was accepted and changes nothing. */
-    List<ForeignSetting> passed() {
+    List<IgnoredSetting> ignored() {
         return passed;
     }
 
@@ -127,21 +127,21 @@ final class ConfigurationFile {
         return KEYS.containsKey(name) || name.equals(GROUP);
     }
 
-    private void add(Json.Member member) {
+    private void add(ConfigJson.Member member) {
         if (member.name().equals(GROUP)
-                && member.value() instanceof Json.Members(Position _, List<Json.Member> inner)) {
+                && member.value() instanceof ConfigJson.Members(Position _, List<ConfigJson.Member> inner)) {
             inner.forEach(this::add);
             return;
         }
-        Key key = KEYS.get(member.name());
+        ConfigKey key = KEYS.get(member.name());
         if (key == null) {
-            pass(member);
+            ignore(member);
             return;
         }
-        if (member.value() instanceof Json.Null) {
+        if (member.value() instanceof ConfigJson.Null) {
             return;
         }
-        List<Setting> values = new ArrayList<>();
+        List<RawSetting> values = new ArrayList<>();
         switch (key.type) {
             case STRING -> {
                 String text = text(key, member.value(), "\"" + key.key + "\"");
@@ -150,21 +150,21 @@ final class ConfigurationFile {
                 }
             }
             case BOOLEAN -> {
-                if (!(member.value() instanceof Json.Bool(Position _, boolean value))) {
+                if (!(member.value() instanceof ConfigJson.Bool(Position _, boolean value))) {
                     throw wrongType(key, member.value());
                 }
                 values.add(setting(member.value(), Boolean.toString(value)));
             }
             case INTEGER -> {
-                if (!(member.value() instanceof Json.Numeral(Position _, String value))) {
+                if (!(member.value() instanceof ConfigJson.Numeral(Position _, String value))) {
                     throw wrongType(key, member.value());
                 }
                 values.add(setting(member.value(), value));
             }
             case STRINGS -> {
-                List<Json> elements =
+                List<ConfigJson> elements =
                         member.name().equals(SINGLE) ? List.of(member.value()) : elements(key, member.value());
-                for (Json element : elements) {
+                for (ConfigJson element : elements) {
                     values.add(setting(element, text(key, element, "each element of \"" + key.key + "\"")));
                 }
             }
@@ -177,13 +177,13 @@ final class ConfigurationFile {
                 members(key, member.value())
                         .forEach(limit -> values.add(setting(limit.value(), limit.name() + "=" + ulimit(key, limit))));
             case POOLS -> {
-                for (Json element : elements(key, member.value())) {
+                for (ConfigJson element : elements(key, member.value())) {
                     values.add(setting(element, pool(key, element)));
                 }
             }
             case BUILDER -> buildCache(member.value()).ifPresent(size -> values.add(setting(member.value(), size)));
             case RUNTIMES -> {
-                for (Json.Member runtime : members(key, member.value())) {
+                for (ConfigJson.Member runtime : members(key, member.value())) {
                     values.add(setting(runtime.value(), runtime.name() + "=" + runtime(runtime)));
                 }
             }
@@ -194,41 +194,42 @@ final class ConfigurationFile {
     }
 
     /** Takes a key of dockerd that Skep has not, if it changes nothing. */
-    private void pass(Json.Member member) {
+    private void ignore(ConfigJson.Member member) {
         String name = member.name();
-        ForeignKey foreign = ForeignKey.byKey(name);
+        DockerdOnlyOption foreign = DockerdOnlyOption.byKey(name);
         if (foreign == null) {
-            Stream<String> own = Arrays.stream(Key.values()).map(key -> key.key);
-            Stream<String> docker = ForeignKey.ALL.stream().map(ForeignKey::key).flatMap(Stream::ofNullable);
-            String nearest = Nearest.to(name, Stream.concat(own, docker));
+            Stream<String> own = Arrays.stream(ConfigKey.values()).map(key -> key.key);
+            Stream<String> docker =
+                    DockerdOnlyOption.ALL.stream().map(DockerdOnlyOption::key).flatMap(Stream::ofNullable);
+            String nearest = EditDistance.closest(name, Stream.concat(own, docker));
             boolean similar =
-                    Nearest.distance(name.toLowerCase(Locale.ROOT), nearest) <= Math.max(2, name.length() / 2);
-            throw mistake(
+                    EditDistance.distance(name.toLowerCase(Locale.ROOT), nearest) <= Math.max(2, name.length() / 2);
+            throw error(
                     member.position(),
                     "unknown key \"" + name + "\"; "
                             + (similar ? "did you mean \"" + nearest + "\"?" : "remove it, or see skepd --help"));
         }
         if (!foreign.accepts(member.value())) {
-            throw mistake(member.position(), "Skep does not support \"" + name + "\": " + foreign.hint());
+            throw error(member.position(), "Skep does not support \"" + name + "\": " + foreign.hint());
         }
-        passed.add(new ForeignSetting(foreign, source(member.position())));
+        passed.add(new IgnoredSetting(foreign, source(member.position())));
     }
 
-    private List<Json> elements(Key key, Json value) {
-        if (!(value instanceof Json.Array(Position _, List<Json> elements))) {
+    private List<ConfigJson> elements(ConfigKey key, ConfigJson value) {
+        if (!(value instanceof ConfigJson.Array(Position _, List<ConfigJson> elements))) {
             throw wrongType(key, value);
         }
         return elements;
     }
 
-    private List<Json.Member> members(Key key, Json value) {
-        if (!(value instanceof Json.Members(Position _, List<Json.Member> members))) {
+    private List<ConfigJson.Member> members(ConfigKey key, ConfigJson value) {
+        if (!(value instanceof ConfigJson.Members(Position _, List<ConfigJson.Member> members))) {
             throw wrongType(key, value);
         }
         return members;
     }
 
-    private Setting option(Key key, Json.Member option, String before) {
+    private RawSetting option(ConfigKey key, ConfigJson.Member option, String before) {
         return setting(
                 option.value(),
                 before + option.name() + "=" + text(key, option.value(), "the option \"" + option.name() + "\""));
@@ -238,10 +239,10 @@ final class ConfigurationFile {
      * Returns the limits as the flag has them. The case of their names does not matter, and the name within says
      * nothing.
      */
-    private String ulimit(Key key, Json.Member limit) {
+    private String ulimit(ConfigKey key, ConfigJson.Member limit) {
         Map<String, String> parts = new HashMap<>(Map.of("soft", "0", "hard", "0"));
-        for (Json.Member part : members(key, limit.value())) {
-            if (part.value() instanceof Json.Numeral(Position _, String number)) {
+        for (ConfigJson.Member part : members(key, limit.value())) {
+            if (part.value() instanceof ConfigJson.Numeral(Position _, String number)) {
                 parts.put(part.name().toLowerCase(Locale.ROOT), number);
             } else if (!part.name().equalsIgnoreCase("name")) {
                 throw wrongType(key, part.value());
@@ -250,30 +251,31 @@ final class ConfigurationFile {
         return parts.get("soft") + ":" + parts.get("hard");
     }
 
-    private String text(Key key, Json value, String what) {
-        if (value instanceof Json.Text(Position _, String text)) {
+    private String text(ConfigKey key, ConfigJson value, String what) {
+        if (value instanceof ConfigJson.Text(Position _, String text)) {
             return text;
         }
         if (key.isList()) {
-            throw mistake(value.position(), what + " must be a string, not " + value.typeName());
+            throw error(value.position(), what + " must be a string, not " + value.typeName());
         }
         throw wrongType(key, value);
     }
 
     /** Turns {@code {"base": "10.0.0.0/8", "size": 24}} into the form that the flag has. */
-    private String pool(Key key, Json element) {
-        if (!(element instanceof Json.Members(Position _, List<Json.Member> members))) {
-            throw mistake(
+    private String pool(ConfigKey key, ConfigJson element) {
+        if (!(element instanceof ConfigJson.Members(Position _, List<ConfigJson.Member> members))) {
+            throw error(
                     element.position(),
                     "each element of \"" + key.key + "\" must be an object, not " + element.typeName());
         }
         List<String> parts = new ArrayList<>();
-        for (Json.Member member : members) {
+        for (ConfigJson.Member member : members) {
             String value = switch (member.value()) {
-                case Json.Text(Position _, String text) when member.name().equals("base") -> text;
-                case Json.Numeral(Position _, String text) when member.name().equals("size") -> text;
+                case ConfigJson.Text(Position _, String text) when member.name().equals("base") -> text;
+                case ConfigJson.Numeral(Position _, String text)
+                when member.name().equals("size") -> text;
                 default ->
-                    throw mistake(
+                    throw error(
                             member.position(),
                             "each element of \"" + key.key
                                     + "\" must have \"base\" (a string) and \"size\" (a number), not \"" + member.name()
@@ -288,20 +290,21 @@ final class ConfigurationFile {
      * Returns the size that {@code builder.gc} gives the cache, by any of the names that Docker has for it. Of several
      * rules the largest size wins; percentages of the disk are ignored.
      */
-    private Optional<String> buildCache(Json builder) {
+    private Optional<String> buildCache(ConfigJson builder) {
         List<String> sizes = new ArrayList<>();
-        for (Json.Member part : members(Key.BUILDER, builder)) {
+        for (ConfigJson.Member part : members(ConfigKey.BUILDER, builder)) {
             if (part.name().equals("gc")) {
-                for (Json.Member option : members(Key.BUILDER, part.value())) {
+                for (ConfigJson.Member option : members(ConfigKey.BUILDER, part.value())) {
                     if (option.name().equals("enabled")
-                            && option.value() instanceof Json.Bool(Position _, boolean on)) {
+                            && option.value() instanceof ConfigJson.Bool(Position _, boolean on)) {
                         if (!on) {
-                            return Optional.of(Settings.UNLIMITED);
+                            return Optional.of(ConfigurationResolver.UNLIMITED);
                         }
-                    } else if (option.value() instanceof Json.Array(Position _, List<Json> rules)) {
-                        rules.forEach(rule -> members(Key.BUILDER, rule).forEach(each -> room(each, sizes)));
+                    } else if (option.value() instanceof ConfigJson.Array(Position _, List<ConfigJson> rules)) {
+                        rules.forEach(
+                                rule -> members(ConfigKey.BUILDER, rule).forEach(each -> addCacheSize(each, sizes)));
                     } else {
-                        room(option, sizes);
+                        addCacheSize(option, sizes);
                     }
                 }
             }
@@ -309,14 +312,14 @@ final class ConfigurationFile {
         return sizes.stream().max(Comparator.comparingLong(ByteSizes::parse));
     }
 
-    private void room(Json.Member option, List<String> sizes) {
+    private void addCacheSize(ConfigJson.Member option, List<String> sizes) {
         boolean isRoom = option.name().matches("(?i)(default)?(keepStorage|reservedSpace|maxUsedSpace)");
-        if (isRoom && option.value() instanceof Json.Text(Position at, String text)) {
+        if (isRoom && option.value() instanceof ConfigJson.Text(Position at, String text)) {
             if (!text.isEmpty() && !text.endsWith("%")) {
                 try {
                     var _ = ByteSizes.parse(text);
                 } catch (IllegalArgumentException e) {
-                    throw mistake(at, "\"" + option.name() + "\" of \"builder\": " + e.getMessage());
+                    throw error(at, "\"" + option.name() + "\" of \"builder\": " + e.getMessage());
                 }
                 sizes.add(text);
             }
@@ -324,49 +327,49 @@ final class ConfigurationFile {
     }
 
     /** Returns the program with its arguments; what else is there, dockerd passes over, too. */
-    private String runtime(Json.Member runtime) {
-        if (!(runtime.value() instanceof Json.Members(Position _, List<Json.Member> members))) {
-            throw mistake(
+    private String runtime(ConfigJson.Member runtime) {
+        if (!(runtime.value() instanceof ConfigJson.Members(Position _, List<ConfigJson.Member> members))) {
+            throw error(
                     runtime.value().position(),
                     "the runtime \"" + runtime.name() + "\" must be an object, not "
                             + runtime.value().typeName());
         }
         String path = "";
         List<String> arguments = new ArrayList<>();
-        for (Json.Member member : members) {
+        for (ConfigJson.Member member : members) {
             switch (member.name()) {
-                case "path" -> path = text(Key.RUNTIMES, member.value(), "the \"path\" of a runtime");
+                case "path" -> path = text(ConfigKey.RUNTIMES, member.value(), "the \"path\" of a runtime");
                 case "runtimeArgs" -> {
-                    for (Json argument : elements(Key.RUNTIMES, member.value())) {
-                        arguments.add(text(Key.RUNTIMES, argument, "each element of \"runtimeArgs\""));
+                    for (ConfigJson argument : elements(ConfigKey.RUNTIMES, member.value())) {
+                        arguments.add(text(ConfigKey.RUNTIMES, argument, "each element of \"runtimeArgs\""));
                     }
                 }
                 case "runtimeType", "options" ->
-                    throw mistake(member.position(), "only runc-compatible runtimes with a \"path\" are supported");
+                    throw error(member.position(), "only runc-compatible runtimes with a \"path\" are supported");
                 default -> {}
             }
         }
         if (path.isEmpty()) {
-            throw mistake(runtime.value().position(), "the runtime \"" + runtime.name() + "\" has no \"path\"");
+            throw error(runtime.value().position(), "the runtime \"" + runtime.name() + "\" has no \"path\"");
         }
         arguments.addFirst(path);
         return String.join(" ", arguments);
     }
 
-    private Setting setting(Json at, String text) {
-        return new Setting(text, source(at.position()));
+    private RawSetting setting(ConfigJson at, String text) {
+        return new RawSetting(text, source(at.position()));
     }
 
-    private Source source(Position position) {
-        return new Source.File(path, position.line(), position.column());
+    private SettingSource source(Position position) {
+        return new SettingSource.File(path, position.line(), position.column());
     }
 
-    private ConfigurationException wrongType(Key key, Json value) {
-        return mistake(
+    private ConfigurationException wrongType(ConfigKey key, ConfigJson value) {
+        return error(
                 value.position(), "\"" + key.key + "\" must be " + key.type.description + ", not " + value.typeName());
     }
 
-    private ConfigurationException mistake(Position position, String message) {
+    private ConfigurationException error(Position position, String message) {
         return ConfigurationException.value(path + ":" + position.line() + ":" + position.column() + ": " + message);
     }
 }

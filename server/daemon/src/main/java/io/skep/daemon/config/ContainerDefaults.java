@@ -22,21 +22,21 @@ final class ContainerDefaults {
     private static final Pattern ULIMIT = Pattern.compile("([a-z]+)=(-?[0-9]{1,18})(?::(-?[0-9]{1,18}))?");
     private static final long PROFILE_BYTES_MAX = 1 << 20;
 
-    private final Settings settings;
+    private final ConfigurationResolver settings;
 
-    ContainerDefaults(Settings settings) {
+    ContainerDefaults(ConfigurationResolver settings) {
         this.settings = settings;
     }
 
     HostConfig resolve() {
         HostConfig.Builder defaults = HostConfig.newBuilder();
-        LogConfig.Builder log = defaults.getLogConfigBuilder().setType(settings.text(Key.LOG_DRIVER, LOG_DRIVER));
-        settings.each(Key.LOG_OPTS, text -> {
+        LogConfig.Builder log = defaults.getLogConfigBuilder().setType(settings.text(ConfigKey.LOG_DRIVER, LOG_DRIVER));
+        settings.each(ConfigKey.LOG_OPTS, text -> {
             String[] option = option(text);
             log.putConfig(option[0], option[1]);
         });
         boolean known = LogDrivers.ALL.contains(log.getType());
-        settings.check(known && log.getConfigCount() > 0 ? Key.LOG_OPTS : Key.LOG_DRIVER, () -> {
+        settings.check(known && log.getConfigCount() > 0 ? ConfigKey.LOG_OPTS : ConfigKey.LOG_DRIVER, () -> {
             try {
                 LogDrivers.checkOptions(log.build());
             } catch (EngineException e) {
@@ -44,29 +44,30 @@ final class ContainerDefaults {
             }
         });
         settings.each(
-                Key.DEFAULT_ULIMITS, text -> defaults.getResourcesBuilder().addUlimits(ulimit(text)));
-        String size = settings.text(Key.DEFAULT_SHM_SIZE, "64m", text -> {
+                ConfigKey.DEFAULT_ULIMITS,
+                text -> defaults.getResourcesBuilder().addUlimits(ulimit(text)));
+        String size = settings.text(ConfigKey.DEFAULT_SHM_SIZE, "64m", text -> {
             if (ByteSizes.parse(text) == 0) {
                 throw new IllegalArgumentException("expected a size greater than 0");
             }
         });
         defaults.setShmSize(ByteSizes.parse(size));
-        defaults.setIpcMode(oneOf(Key.DEFAULT_IPC_MODE, "private", Set.of("private", "shareable")));
-        defaults.setCgroupnsMode(oneOf(Key.DEFAULT_CGROUPNS_MODE, "", Set.of("private", "host")));
-        if (settings.isTrue(Key.INIT)) {
+        defaults.setIpcMode(oneOf(ConfigKey.DEFAULT_IPC_MODE, "private", Set.of("private", "shareable")));
+        defaults.setCgroupnsMode(oneOf(ConfigKey.DEFAULT_CGROUPNS_MODE, "", Set.of("private", "host")));
+        if (settings.isTrue(ConfigKey.INIT)) {
             defaults.setInit(true);
         }
-        if (settings.isTrue(Key.NO_NEW_PRIVILEGES)) {
+        if (settings.isTrue(ConfigKey.NO_NEW_PRIVILEGES)) {
             defaults.addSecurityOpt("no-new-privileges");
         }
-        String profile = settings.text(Key.SECCOMP_PROFILE, "builtin", ContainerDefaults::profile);
+        String profile = settings.text(ConfigKey.SECCOMP_PROFILE, "builtin", ContainerDefaults::profile);
         if (!profile.equals("builtin")) {
             defaults.addSecurityOpt("seccomp=" + profile(profile));
         }
         return defaults.build();
     }
 
-    private String oneOf(Key key, String standard, Set<String> values) {
+    private String oneOf(ConfigKey key, String standard, Set<String> values) {
         return settings.text(key, standard, text -> {
             if (!text.isEmpty() && !values.contains(text)) {
                 throw new IllegalArgumentException("expected "

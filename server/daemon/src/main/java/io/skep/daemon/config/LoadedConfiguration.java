@@ -15,13 +15,13 @@ import java.util.stream.Stream;
  *
  * @param file the configuration file that was read, if any
  * @param values all keys in order, with one entry per list element
- * @param passed one message per dockerd setting that was accepted but has no effect
+ * @param ignored one message per dockerd setting that was accepted but has no effect
  */
 public record LoadedConfiguration(
-        Configuration configuration, Optional<Path> file, List<Value> values, List<String> passed) {
+        Configuration configuration, Optional<Path> file, List<Value> values, List<String> ignored) {
     public LoadedConfiguration {
         values = List.copyOf(values);
-        passed = List.copyOf(passed);
+        ignored = List.copyOf(ignored);
     }
 
     /**
@@ -30,7 +30,7 @@ public record LoadedConfiguration(
      * @param text empty if unset
      * @param sources where it was set, lowest precedence first
      */
-    public record Value(String key, String text, List<Source> sources) {
+    public record Value(String key, String text, List<SettingSource> sources) {
         public Value {
             sources = List.copyOf(sources);
         }
@@ -41,16 +41,17 @@ public record LoadedConfiguration(
      *
      * @throws ConfigurationException for all keys of the file that cannot be taken, or for all values that cannot
      */
-    public static LoadedConfiguration load(Arguments arguments, Surroundings surroundings) {
+    public static LoadedConfiguration load(DaemonArguments arguments, HostEnvironment surroundings) {
         Path named = arguments.configurationFile();
         Path path = named == null ? surroundings.defaultConfigurationFile() : named;
         boolean read = named != null || Files.exists(path);
         ConfigurationFile file = read ? ConfigurationFile.read(path) : ConfigurationFile.none(path);
-        Settings.Resolved settings = Settings.resolved(file.settings(), arguments.flags(), surroundings);
+        ConfigurationResolver.Resolved settings =
+                ConfigurationResolver.resolved(file.settings(), arguments.flags(), surroundings);
         List<Value> values = new ArrayList<>();
         settings.rows().forEach((key, rows) -> {
             if (rows.isEmpty()) {
-                values.add(new Value(key.key, "", List.of(new Source.Default())));
+                values.add(new Value(key.key, "", List.of(new SettingSource.Default())));
             }
             rows.forEach(row -> values.add(new Value(key.key, row.value(), row.sources())));
         });
@@ -58,15 +59,15 @@ public record LoadedConfiguration(
                 settings.configuration(),
                 read ? Optional.of(path) : Optional.empty(),
                 values,
-                Stream.concat(file.passed().stream(), arguments.passed().stream())
-                        .map(ForeignSetting::toString)
+                Stream.concat(file.ignored().stream(), arguments.ignored().stream())
+                        .map(IgnoredSetting::toString)
                         .toList());
     }
 
     /** Returns the keys whose values differ in another one and take effect only at a start. */
     public List<String> changesThatNeedRestart(LoadedConfiguration other) {
-        return Arrays.stream(Key.values())
-                .filter(key -> !Key.RELOADABLE.contains(key))
+        return Arrays.stream(ConfigKey.values())
+                .filter(key -> !ConfigKey.RELOADABLE.contains(key))
                 .map(key -> key.key)
                 .filter(key -> !texts(key).equals(other.texts(key)))
                 .toList();
@@ -87,10 +88,11 @@ public record LoadedConfiguration(
         String format = "%-" + keyWidth + "s  %-" + valueWidth + "s  %s%n";
         table.append(String.format(format, "KEY", "VALUE", "SOURCE"));
         for (Value value : values) {
-            String sources = value.sources().stream().map(Source::toString).collect(Collectors.joining(", "));
+            String sources =
+                    value.sources().stream().map(SettingSource::toString).collect(Collectors.joining(", "));
             table.append(String.format(format, value.key(), value.text().isEmpty() ? "-" : value.text(), sources));
         }
-        passed.forEach(sentence -> table.append(sentence).append(System.lineSeparator()));
+        ignored.forEach(sentence -> table.append(sentence).append(System.lineSeparator()));
         return table.toString();
     }
 

@@ -1,9 +1,9 @@
 package io.skep.daemon.node;
 
-import io.skep.api.ApiException;
+import io.skep.api.http.ApiException;
 import io.skep.common.NodeCondition;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
-import io.skep.daemon.node.SwarmFolder.Setup;
+import io.skep.daemon.node.SwarmDirectory.Setup;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ final class AddressFollower {
     }
 
     /** Takes the addresses that {@code swarm init} or {@code swarm join} has just chosen. */
-    NodeLocation chosen(Setup setup, SwarmAddresses host) {
+    NodeLocation afterJoin(Setup setup, SwarmAddresses host) {
         return started(locate(setup, host, false, ""), host);
     }
 
@@ -91,7 +91,7 @@ final class AddressFollower {
                     "advertise",
                     before.host(),
                     wanted.isEmpty()
-                            ? whyNot(before.host(), setup.advertiseInterface(), host)
+                            ? reasonNotReplaced(before.host(), setup.advertiseInterface(), host)
                             : "\"swarm-advertise-addr\" is \"" + wanted + "\"",
                     CHOOSE));
         }
@@ -118,7 +118,10 @@ final class AddressFollower {
         Optional<InetAddress> next = successor(address, name, host);
         if (next.isEmpty()) {
             problems.add(lost(
-                    "data path", address, whyNot(address, name, host), "join the swarm again with --data-path-addr"));
+                    "data path",
+                    address,
+                    reasonNotReplaced(address, name, host),
+                    "join the swarm again with --data-path-addr"));
         }
         return setup.withDataPath(next.orElse(address).getHostAddress(), name);
     }
@@ -140,7 +143,7 @@ final class AddressFollower {
         return candidates.size() == 1 ? Optional.of(candidates.getFirst()) : Optional.empty();
     }
 
-    private static String whyNot(InetAddress lost, String interfaceName, SwarmAddresses host) {
+    private static String reasonNotReplaced(InetAddress lost, String interfaceName, SwarmAddresses host) {
         if (interfaceName.isEmpty()) {
             return "it is not clear which address replaces it";
         }

@@ -1,13 +1,13 @@
 package io.skep.daemon.node;
 
-import io.skep.agent.ManagerChannels;
-import io.skep.agent.ManagerTransport;
-import io.skep.api.RemoteRegistry;
+import io.skep.agent.transport.ManagerChannels;
+import io.skep.agent.transport.ManagerTransport;
+import io.skep.api.backend.RemoteRegistry;
 import io.skep.certs.CredentialException;
-import io.skep.certs.NodeCredentialStore;
-import io.skep.certs.NodeCredentials;
-import io.skep.certs.TlsIdentity;
-import io.skep.certs.TlsMaterial;
+import io.skep.certs.swarm.NodeCredentialStore;
+import io.skep.certs.swarm.NodeCredentials;
+import io.skep.certs.tls.TlsIdentity;
+import io.skep.certs.tls.TlsMaterial;
 import io.skep.wire.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,9 +31,9 @@ final class DockerRegistryRelay implements AutoCloseable {
     private static final Duration REFRESH_PERIOD = Duration.ofSeconds(5);
 
     private final Path dataRoot;
-    private final SwarmFolder folder;
+    private final SwarmDirectory folder;
     private final NodeSettings settings;
-    private final RegistryClient client;
+    private final ClusterRegistryClient client;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
             Thread.ofVirtual().name("registry-relay").factory());
     private boolean complained;
@@ -41,9 +41,9 @@ final class DockerRegistryRelay implements AutoCloseable {
     /** @param dataRoot of the Docker Engine */
     DockerRegistryRelay(Path dataRoot, NodeSettings settings) {
         this.dataRoot = dataRoot;
-        this.folder = new SwarmFolder(dataRoot);
+        this.folder = new SwarmDirectory(dataRoot);
         this.settings = settings;
-        this.client = new RegistryClient(this::managers, this::open);
+        this.client = new ClusterRegistryClient(this::managers, this::open);
         var _ = timer.scheduleWithFixedDelay(this::refresh, 0, REFRESH_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
     }
 

@@ -16,14 +16,14 @@ public final class FeatureLevelFile {
     private final Path file;
 
     public FeatureLevelFile(Path dataRoot) {
-        this.file = new SwarmFolder(dataRoot).raft().resolve("feature-level");
+        this.file = new SwarmDirectory(dataRoot).raft().resolve("feature-level");
     }
 
     /** Fails if this release is too old for the cluster. */
     public void requireSupported() throws IOException {
         int level = read();
         if (level > FeatureLevel.CURRENT) {
-            throw new IOException(FeatureLevel.tooNew(level));
+            throw new IOException(FeatureLevel.tooNewMessage(level));
         }
     }
 

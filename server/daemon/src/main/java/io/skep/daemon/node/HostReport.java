@@ -1,9 +1,9 @@
 package io.skep.daemon.node;
 
-import io.skep.api.ConditionEndpoints;
+import io.skep.api.system.ConditionEndpoints;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.control.ClusterConditions;
+import io.skep.control.explain.ClusterConditions;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;

@@ -25,13 +25,13 @@ final class LanAddresses {
      *
      * @return nothing when it is on no link, as behind a router that translates
      */
-    static List<InetAddress> around(InetAddress advertised) {
+    static List<InetAddress> onSameInterface(InetAddress advertised) {
         try {
             NetworkInterface link = NetworkInterface.getByInetAddress(advertised);
             if (link == null) {
                 return List.of();
             }
-            List<String> passing = passing();
+            List<String> passing = unstableAddresses();
             List<InetAddress> found = new ArrayList<>();
             found.add(InetAddress.getByAddress(advertised.getAddress()));
             link.inetAddresses()
@@ -46,7 +46,7 @@ final class LanAddresses {
     }
 
     /** Returns the IPv6 addresses that are soon others, or not in use. */
-    private static List<String> passing() throws IOException {
+    private static List<String> unstableAddresses() throws IOException {
         List<String> passing = new ArrayList<>();
         for (String line : Files.exists(IPV6) ? Files.readAllLines(IPV6) : List.<String>of()) {
             String[] words = line.strip().split("\\s+", -1);

@@ -1,7 +1,7 @@
 package io.skep.daemon.node;
 
-import io.skep.agent.Enrolment;
-import io.skep.certs.TlsIdentity;
+import io.skep.agent.ca.Enrolment;
+import io.skep.certs.tls.TlsIdentity;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
 import io.skep.wire.Peer;
 import java.io.IOException;
@@ -82,7 +82,7 @@ final class ManagerFinder {
 
     private void tryAddress(String address, Consumer<Peer> found) {
         try {
-            InetSocketAddress target = Enrolment.address(address);
+            InetSocketAddress target = Enrolment.parseAddress(address);
             found.accept(Peer.newBuilder()
                     .setNodeId(probe.nodeId(target))
                     .setAddr(address)

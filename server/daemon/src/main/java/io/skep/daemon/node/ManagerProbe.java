@@ -1,8 +1,8 @@
 package io.skep.daemon.node;
 
 import io.skep.certs.CredentialException;
-import io.skep.certs.NodeIdentity;
-import io.skep.certs.TlsIdentity;
+import io.skep.certs.swarm.NodeIdentity;
+import io.skep.certs.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -25,7 +25,7 @@ final class ManagerProbe {
             context = SSLContext.getInstance("TLS");
             context.init(
                     new KeyManager[] {identity.keyManager()},
-                    new TrustManager[] {identity.serverTrustEvenExpired(NodeIdentity.MANAGER_NAME)},
+                    new TrustManager[] {identity.serverTrustAllowingExpired(NodeIdentity.MANAGER_NAME)},
                     null);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("TLS is not available in this JDK", e);

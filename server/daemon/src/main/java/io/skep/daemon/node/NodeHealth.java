@@ -17,7 +17,7 @@ final class NodeHealth {
     private static final String MANAGERS = "managers";
 
     /** Longer than an election or the restart of a manager takes. */
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration UNREACHABLE_GRACE_PERIOD = Duration.ofSeconds(15);
 
     private final NodeConditions conditions;
     private volatile boolean connected;
@@ -82,7 +82,7 @@ final class NodeHealth {
                             duplicate,
                             "if this host is the copy, leave the swarm and join again as a new node:\ndocker swarm leave --force"));
         }
-        if (unreachable && System.nanoTime() - reachedNanos > PATIENCE.toNanos()) {
+        if (unreachable && System.nanoTime() - reachedNanos > UNREACHABLE_GRACE_PERIOD.toNanos()) {
             if (manager == null) {
                 String tried =
                         known.stream().map(Peer::getAddr).distinct().sorted().collect(Collectors.joining(", "));
@@ -90,14 +90,14 @@ final class NodeHealth {
                         NodeCondition.Type.ADDRESS,
                         MANAGERS,
                         "no manager is reachable at " + tried,
-                        "start the managers; if their addresses have changed, " + Manager.MOVED_FIX));
+                        "start the managers; if their addresses have changed, " + Manager.ADDRESS_CHANGE_FIX));
             } else {
-                manager.isolationAfterMove()
+                manager.isolationAfterAddressChange()
                         .ifPresent(cause -> addresses.add(new NodeCondition(
                                 NodeCondition.Type.ADDRESS,
                                 MANAGERS,
                                 "the swarm has no leader: this manager's " + cause,
-                                Manager.MOVED_FIX)));
+                                Manager.ADDRESS_CHANGE_FIX)));
             }
         }
         conditions.replace(NodeCondition.Type.ADDRESS, addresses);

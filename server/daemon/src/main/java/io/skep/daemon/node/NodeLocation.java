@@ -2,7 +2,7 @@ package io.skep.daemon.node;
 
 import io.skep.common.NodeCondition;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
-import io.skep.daemon.node.SwarmFolder.Setup;
+import io.skep.daemon.node.SwarmDirectory.Setup;
 import java.net.InetAddress;
 import java.util.List;
 

@@ -1,23 +1,23 @@
 package io.skep.daemon.node;
 
-import io.skep.agent.Enrolment;
-import io.skep.agent.Enrolment.Enrolled;
-import io.skep.agent.EnrolmentException;
-import io.skep.agent.Executor;
-import io.skep.agent.KnownManagers;
-import io.skep.agent.LiveCredentials;
-import io.skep.api.ApiException;
-import io.skep.api.RemoteRegistry;
-import io.skep.api.SwarmNode;
+import io.skep.agent.ca.Enrolment;
+import io.skep.agent.ca.Enrolment.Result;
+import io.skep.agent.ca.EnrolmentException;
+import io.skep.agent.ca.LiveCredentials;
+import io.skep.agent.exec.TaskExecutor;
+import io.skep.agent.transport.KnownManagers;
+import io.skep.api.backend.RemoteRegistry;
+import io.skep.api.backend.SwarmNode;
+import io.skep.api.http.ApiException;
 import io.skep.certs.CredentialException;
-import io.skep.certs.NodeCredentialStore;
-import io.skep.certs.NodeCredentialStore.Stored;
-import io.skep.certs.NodeCredentials;
-import io.skep.certs.UnlockKey;
+import io.skep.certs.swarm.NodeCredentialStore;
+import io.skep.certs.swarm.NodeCredentialStore.Stored;
+import io.skep.certs.swarm.NodeCredentials;
+import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeConditions;
-import io.skep.control.CommandException;
+import io.skep.control.model.CommandException;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
-import io.skep.daemon.node.SwarmFolder.Setup;
+import io.skep.daemon.node.SwarmDirectory.Setup;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.Manager;
 import io.skep.manager.ManagerSettings.Start;
@@ -49,24 +49,24 @@ import org.slf4j.LoggerFactory;
  */
 public final class NodeRunner implements SwarmNode, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRunner.class);
-    private static final Duration COMMAND_PATIENCE = Duration.ofSeconds(20);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(20);
     private static final int DATA_PATH_PORT_DEFAULT = 4789;
     private static final int DATA_PATH_PORT_MIN = 1024;
     private static final int DATA_PATH_PORT_MAX = 49_151;
 
     private sealed interface Phase {
         /** Not part of a swarm; the error says why if that is not intended. */
-        record Outside(String error) implements Phase {}
+        record Inactive(String error) implements Phase {}
 
-        record Joining(Attempt attempt) implements Phase {}
+        record Joining(JoinAttempt attempt) implements Phase {}
 
         record Locked() implements Phase {}
 
-        record Inside(RunningNode node) implements Phase {}
+        record Active(RunningNode node) implements Phase {}
     }
 
     /** A join attempt, which runs until it completes or the node is told to leave. */
-    private static final class Attempt {
+    private static final class JoinAttempt {
         private final CompletableFuture<Void> done = new CompletableFuture<>();
         private volatile @Nullable Thread thread;
 
@@ -83,17 +83,17 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     private final NodeSettings settings;
-    private final SwarmFolder folder;
-    private final AccessFile rules;
+    private final SwarmDirectory folder;
+    private final AccessRulesFile rules;
     private final @Nullable DockerRegistryRelay dockerRelay;
     private final SecureRandom random = new SecureRandom();
     private final ReentrantLock commands = new ReentrantLock();
-    private volatile Phase phase = new Phase.Outside("");
+    private volatile Phase phase = new Phase.Inactive("");
 
     public NodeRunner(NodeSettings settings) {
         this.settings = settings;
-        this.folder = new SwarmFolder(settings.dataRoot());
-        this.rules = new AccessFile(settings.dataRoot().resolve("access"));
+        this.folder = new SwarmDirectory(settings.dataRoot());
+        this.rules = new AccessRulesFile(settings.dataRoot().resolve("access"));
         this.dockerRelay = settings.dockerDataRoot()
                 .map(root -> new DockerRegistryRelay(root, settings))
                 .orElse(null);
@@ -104,16 +104,16 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         commands.lock();
         try {
             switch (folder.credentials().load(null)) {
-                case Stored.Nothing nothing -> phase = new Phase.Outside("");
+                case Stored.Absent nothing -> phase = new Phase.Inactive("");
                 case Stored.Locked locked -> {
-                    LOG.warn(Refusals.lockedText());
+                    LOG.warn(SwarmErrors.lockedText());
                     phase = new Phase.Locked();
                 }
                 case Stored.Ready ready -> resume(ready.credentials(), null);
             }
         } catch (IOException | CredentialException e) {
             LOG.error("swarm: failed to restore membership: {}", e.getMessage());
-            phase = new Phase.Outside(String.valueOf(e.getMessage()));
+            phase = new Phase.Inactive(String.valueOf(e.getMessage()));
         } finally {
             commands.unlock();
         }
@@ -133,7 +133,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
         RunningNode node =
                 new RunningNode(this, settings, folder, rules, live(credentials, unlockKey), known, setup, true);
-        phase = new Phase.Inside(node);
+        phase = new Phase.Active(node);
         // Calls that come now wait for the other managers instead of hearing that this is none.
         node.resumeManager();
         node.run();
@@ -150,7 +150,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     @Override
     public Status status() {
         return switch (phase) {
-            case Phase.Outside outside ->
+            case Phase.Inactive outside ->
                 new Status(
                         outside.error().isEmpty() ? LocalState.INACTIVE : LocalState.ERROR,
                         "",
@@ -159,8 +159,9 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                         outside.error(),
                         List.of());
             case Phase.Joining joining -> new Status(LocalState.PENDING, "", "", false, "", List.of());
-            case Phase.Locked locked -> new Status(LocalState.LOCKED, "", "", false, Refusals.lockedText(), List.of());
-            case Phase.Inside inside -> {
+            case Phase.Locked locked ->
+                new Status(LocalState.LOCKED, "", "", false, SwarmErrors.lockedText(), List.of());
+            case Phase.Active inside -> {
                 RunningNode node = inside.node();
                 LocalState state = !node.error().isEmpty()
                         ? LocalState.ERROR
@@ -182,14 +183,14 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
      */
     @Override
     public Access access() {
-        Manager manager = phase instanceof Phase.Inside inside && inside.node().managerReady()
+        Manager manager = phase instanceof Phase.Active inside && inside.node().managerReady()
                 ? inside.node().manager()
                 : null;
-        Cluster cluster = manager == null ? null : manager.local().cluster();
+        Cluster cluster = manager == null ? null : manager.localState().cluster();
         if (cluster != null) {
-            rules.heard(cluster.getAccess());
+            rules.update(cluster.getAccess());
         }
-        return rules.newest();
+        return rules.current();
     }
 
     @Override
@@ -199,7 +200,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     @Override
     public @Nullable RemoteRegistry remoteRegistry() {
-        if (phase instanceof Phase.Inside inside) {
+        if (phase instanceof Phase.Active inside) {
             return inside.node().registry();
         }
         return dockerRelay == null ? null : dockerRelay.registry();
@@ -207,16 +208,16 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     @Override
     public @Nullable ClusterAccess cluster() {
-        return phase instanceof Phase.Inside inside ? inside.node().manager() : null;
+        return phase instanceof Phase.Active inside ? inside.node().manager() : null;
     }
 
     @Override
-    public @Nullable ClusterAccess awaitCluster(Duration patience) throws InterruptedException {
-        long end = System.nanoTime() + patience.toNanos();
+    public @Nullable ClusterAccess awaitCluster(Duration timeout) throws InterruptedException {
+        long end = System.nanoTime() + timeout.toNanos();
         if (phase instanceof Phase.Joining joining) {
             joining.attempt().awaitEnd(end - System.nanoTime());
         }
-        return phase instanceof Phase.Inside inside ? inside.node().awaitManager(end - System.nanoTime()) : null;
+        return phase instanceof Phase.Active inside ? inside.node().awaitManager(end - System.nanoTime()) : null;
     }
 
     @Override
@@ -224,22 +225,22 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         commands.lock();
         try {
             return switch (phase) {
-                case Phase.Outside outside -> found(request);
-                case Phase.Inside inside
-                when request.forceNewCluster() && inside.node().isManager() -> foundAgain(inside.node(), request);
-                case Phase.Locked locked when request.forceNewCluster() -> throw Refusals.locked();
-                case Phase.Inside inside -> throw Refusals.alreadyPart();
-                case Phase.Joining joining -> throw Refusals.alreadyPart();
-                case Phase.Locked locked -> throw Refusals.alreadyPart();
+                case Phase.Inactive outside -> initCluster(request);
+                case Phase.Active inside
+                when request.forceNewCluster() && inside.node().isManager() -> forceNewCluster(inside.node(), request);
+                case Phase.Locked locked when request.forceNewCluster() -> throw SwarmErrors.locked();
+                case Phase.Active inside -> throw SwarmErrors.alreadyInSwarm();
+                case Phase.Joining joining -> throw SwarmErrors.alreadyInSwarm();
+                case Phase.Locked locked -> throw SwarmErrors.alreadyInSwarm();
             };
         } finally {
             commands.unlock();
         }
     }
 
-    private String found(InitRequest request) {
+    private String initCluster(InitRequest request) {
         InitRequest complete = withDataPathPort(request);
-        SwarmAddresses addresses = SwarmAddresses.ofMachine();
+        SwarmAddresses addresses = SwarmAddresses.ofHost();
         HostPort listen = addresses.listen(request.listenAddress());
         HostPort advertise =
                 addresses.advertise(request.advertiseAddress(), settings.defaultAdvertiseAddress(), listen);
@@ -252,7 +253,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         try {
             folder.delete();
             settings.clock().reset();
-            FirstManager first = FirstManager.create(complete, settings.clock().instant(), random);
+            ClusterBootstrap first =
+                    ClusterBootstrap.create(complete, settings.clock().instant(), random);
             folder.credentials().save(first.credentials(), first.unlockKey());
             Setup setup = new Setup(
                     listen.toString(), advertise.toString(), SwarmAddresses.isLocal(advertise.host()), dataPath, false);
@@ -267,16 +269,16 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             node = new RunningNode(
                     this, settings, folder, rules, live(first.credentials(), first.unlockKey()), known, setup, false);
             node.startManager(new Start.Bootstrap(first.cluster()));
-            if (!node.awaitManagerReady(COMMAND_PATIENCE)) {
+            if (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
                 throw new ApiException(500, "the first manager did not become ready within 20 s; see the daemon log");
             }
             node.run();
-            phase = new Phase.Inside(node);
+            phase = new Phase.Active(node);
             done = true;
             awaitRegistered(node);
             return node.nodeId();
         } catch (CommandException e) {
-            throw Refusals.of(e);
+            throw SwarmErrors.of(e);
         } catch (CredentialException e) {
             throw new ApiException(400, String.valueOf(e.getMessage()));
         } catch (IOException e) {
@@ -289,7 +291,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 if (node != null) {
                     node.close();
                 }
-                deleteFolder();
+                deleteState();
             }
         }
     }
@@ -317,10 +319,10 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     /** Makes this manager the only one of its cluster, with all the state that it has. */
-    private String foundAgain(RunningNode before, InitRequest request) {
+    private String forceNewCluster(RunningNode before, InitRequest request) {
         try {
             Setup setup = folder.setup().orElseThrow(() -> new IOException("skep-state.json is missing"));
-            SwarmAddresses addresses = SwarmAddresses.ofMachine();
+            SwarmAddresses addresses = SwarmAddresses.ofHost();
             HostPort listen = addresses.listen(
                     request.listenAddress().isEmpty() ? setup.listenAddress() : request.listenAddress());
             HostPort advertise = addresses.advertise(
@@ -331,7 +333,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             before.close();
             NodeCredentials credentials = switch (folder.credentials().load(unlockKey)) {
                 case Stored.Ready ready -> ready.credentials();
-                case Stored.Nothing nothing -> throw new IOException("the node certificate is missing");
+                case Stored.Absent nothing -> throw new IOException("the node certificate is missing");
                 case Stored.Locked locked -> throw new IOException("the node key is locked");
             };
             Setup next = new Setup(
@@ -350,10 +352,10 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     KnownManagers.WEIGHT_GOOD);
             RunningNode node =
                     new RunningNode(this, settings, folder, rules, live(credentials, unlockKey), known, next, false);
-            phase = new Phase.Inside(node);
+            phase = new Phase.Active(node);
             try {
                 node.startManager(new Start.ForceNewCluster());
-                if (!node.awaitManagerReady(COMMAND_PATIENCE)) {
+                if (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
                     throw new ApiException(500, "the manager did not become ready within 20 s; see the daemon log");
                 }
             } finally {
@@ -362,7 +364,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             awaitRegistered(node);
             return node.nodeId();
         } catch (CommandException e) {
-            throw Refusals.of(e);
+            throw SwarmErrors.of(e);
         } catch (CredentialException e) {
             throw new ApiException(500, String.valueOf(e.getMessage()));
         } catch (IOException e) {
@@ -375,7 +377,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     private static boolean awaitRegistered(RunningNode node) throws InterruptedException {
         try {
-            node.registered().get(COMMAND_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+            node.registered().get(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             return true;
         } catch (TimeoutException | ExecutionException e) {
             LOG.warn("swarm: not registered with a manager after 20 s; still trying node.id={}", node.nodeId());
@@ -385,16 +387,16 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     @Override
     public void join(JoinRequest request) {
-        Attempt attempt = new Attempt();
+        JoinAttempt attempt = new JoinAttempt();
         commands.lock();
         try {
-            if (!(phase instanceof Phase.Outside)) {
-                throw Refusals.alreadyPart();
+            if (!(phase instanceof Phase.Inactive)) {
+                throw SwarmErrors.alreadyInSwarm();
             }
             if (request.remoteAddresses().isEmpty()) {
                 throw new ApiException(400, "at least 1 RemoteAddr is required to join");
             }
-            SwarmAddresses addresses = SwarmAddresses.ofMachine();
+            SwarmAddresses addresses = SwarmAddresses.ofHost();
             HostPort listen = addresses.listen(request.listenAddress().isEmpty() ? "0.0.0.0" : request.listenAddress());
             // With no advertise address and a wildcard listener, use the source address towards the manager.
             Optional<HostPort> advertise = request.advertiseAddress().isEmpty()
@@ -419,10 +421,10 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             commands.unlock();
         }
         try {
-            attempt.done.get(COMMAND_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+            attempt.done.get(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             attempt.abandoned = true;
-            throw Refusals.joinTimeout();
+            throw SwarmErrors.joinTimeout();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ApiException refusal) {
                 throw refusal;
@@ -435,22 +437,22 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     private void run(
-            Attempt attempt, JoinRequest request, HostPort listen, Optional<HostPort> advertise, String dataPath) {
+            JoinAttempt attempt, JoinRequest request, HostPort listen, Optional<HostPort> advertise, String dataPath) {
         RunningNode node = null;
         try {
             String remote = request.remoteAddresses().getFirst();
             Enrolment enrolment = new Enrolment(settings.version(), settings.clock(), random);
-            Enrolled enrolled = enrolment.enrol(remote, request.joinToken(), request.availability());
+            Result enrolled = enrolment.enrol(remote, request.joinToken(), request.availability());
             HostPort advertised = advertise.orElseGet(
-                    () -> new HostPort(SwarmAddresses.towards(Enrolment.address(remote)), listen.port()));
-            node = enter(enrolment, enrolled, remote, listen, advertised, dataPath);
-            phase = new Phase.Inside(node);
+                    () -> new HostPort(SwarmAddresses.sourceAddressFor(Enrolment.parseAddress(remote)), listen.port()));
+            node = completeJoin(enrolment, enrolled, remote, listen, advertised, dataPath);
+            phase = new Phase.Active(node);
             awaitRegistered(node);
             attempt.done.complete(null);
         } catch (EnrolmentException e) {
-            fail(attempt, node, Refusals.of(e));
+            fail(attempt, node, SwarmErrors.of(e));
         } catch (CommandException e) {
-            fail(attempt, node, Refusals.of(e));
+            fail(attempt, node, SwarmErrors.of(e));
         } catch (ApiException e) {
             fail(attempt, node, e);
         } catch (CredentialException | IOException e) {
@@ -460,13 +462,13 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
     }
 
-    private RunningNode enter(
-            Enrolment enrolment, Enrolled enrolled, String remote, HostPort listen, HostPort advertise, String dataPath)
+    private RunningNode completeJoin(
+            Enrolment enrolment, Result enrolled, String remote, HostPort listen, HostPort advertise, String dataPath)
             throws IOException, CredentialException, InterruptedException {
         NodeCredentials credentials = enrolled.credentials().withKeyEncryptionVersion(enrolled.unlockKeyVersion());
-        if (credentials.identity().isManager() && !enrolment.takesManagers(remote, credentials)) {
+        if (credentials.identity().isManager() && !enrolment.acceptsManagers(remote, credentials)) {
             throw new ApiException(
-                    400, Refusals.managedByDocker(credentials.identity().nodeId()));
+                    400, SwarmErrors.managedByDocker(credentials.identity().nodeId()));
         }
         folder.credentials().save(credentials, enrolled.unlockKey());
         Setup setup = new Setup(
@@ -484,7 +486,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         boolean done = false;
         try {
             node.startManager(new Start.Join(List.of(SwarmAddresses.withPort(remote))));
-            while (!node.awaitManagerReady(COMMAND_PATIENCE)) {
+            while (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
                 LOG.info("swarm: still waiting to join the Raft cluster node.id={}", node.nodeId());
             }
             node.run();
@@ -497,19 +499,19 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
     }
 
-    private void fail(Attempt attempt, @Nullable RunningNode node, ApiException refusal) {
+    private void fail(JoinAttempt attempt, @Nullable RunningNode node, ApiException refusal) {
         LOG.warn("swarm: failed to join: {}", refusal.getMessage());
         if (node != null) {
             node.close();
         }
-        deleteFolder();
+        deleteState();
         if (phase instanceof Phase.Joining joining && joining.attempt() == attempt) {
-            phase = new Phase.Outside(attempt.abandoned ? String.valueOf(refusal.getMessage()) : "");
+            phase = new Phase.Inactive(attempt.abandoned ? String.valueOf(refusal.getMessage()) : "");
         }
         attempt.done.completeExceptionally(refusal);
     }
 
-    private void deleteFolder() {
+    private void deleteState() {
         try {
             folder.delete();
         } catch (IOException e) {
@@ -522,18 +524,18 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         commands.lock();
         try {
             switch (phase) {
-                case Phase.Outside outside -> {
+                case Phase.Inactive outside -> {
                     if (outside.error().isEmpty()) {
-                        throw Refusals.notPart();
+                        throw SwarmErrors.notInSwarm();
                     }
                 }
                 case Phase.Joining joining -> stop(joining.attempt());
                 case Phase.Locked locked -> {
                     if (!force) {
-                        throw Refusals.leaveLocked();
+                        throw SwarmErrors.leaveLocked();
                     }
                 }
-                case Phase.Inside inside -> {
+                case Phase.Active inside -> {
                     if (inside.node().isManager()) {
                         leaveAsManager(inside.node(), force);
                     }
@@ -542,7 +544,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             }
             removeTasks();
             folder.delete();
-            phase = new Phase.Outside("");
+            phase = new Phase.Inactive("");
         } catch (IOException e) {
             throw new ApiException(500, "failed to remove the swarm state: " + e.getMessage());
         } finally {
@@ -550,25 +552,25 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
     }
 
-    private void stop(Attempt attempt) {
+    private void stop(JoinAttempt attempt) {
         Thread thread = attempt.thread;
         if (thread == null) {
             return;
         }
         thread.interrupt();
         try {
-            thread.join(COMMAND_PATIENCE);
+            thread.join(COMMAND_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        if (phase instanceof Phase.Inside inside) {
+        if (phase instanceof Phase.Active inside) {
             inside.node().close();
         }
     }
 
     /** What runs for a swarm ends with the membership. */
     private void removeTasks() {
-        Executor executor = settings.executor();
+        TaskExecutor executor = settings.executor();
         if (executor == null) {
             return;
         }
@@ -587,7 +589,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         if (!force) {
             Manager manager = node.manager();
             if (manager == null || !node.managerReady()) {
-                throw Refusals.leavingLostManager();
+                throw SwarmErrors.leavingLostManager();
             }
             List<Member> members = manager.members();
             long reachable = members.stream()
@@ -595,7 +597,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                             || member.reachable()
                             || member.nodeId().equals(node.nodeId()))
                     .count();
-            throw Refusals.leavingManager(reachable, members.size() - reachable);
+            throw SwarmErrors.leavingManager(reachable, members.size() - reachable);
         }
         node.stopAgent();
         node.leaveQuorum();
@@ -606,20 +608,20 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         commands.lock();
         try {
             if (!(phase instanceof Phase.Locked)) {
-                throw Refusals.notLocked();
+                throw SwarmErrors.notLocked();
             }
             UnlockKey parsed = UnlockKey.parse(key);
             NodeCredentialStore store = folder.credentials();
             switch (store.load(parsed)) {
                 case Stored.Ready ready -> resume(ready.credentials(), parsed);
-                case Stored.Locked locked -> throw Refusals.wrongUnlockKey();
-                case Stored.Nothing nothing -> throw new ApiException(500, "the node certificate is missing");
+                case Stored.Locked locked -> throw SwarmErrors.wrongUnlockKey();
+                case Stored.Absent nothing -> throw new ApiException(500, "the node certificate is missing");
             }
-            if (phase instanceof Phase.Inside inside) {
+            if (phase instanceof Phase.Active inside) {
                 awaitRegistered(inside.node());
             }
         } catch (CredentialException e) {
-            throw Refusals.wrongUnlockKey();
+            throw SwarmErrors.wrongUnlockKey();
         } catch (IOException e) {
             throw new ApiException(500, String.valueOf(e.getMessage()));
         } catch (InterruptedException e) {
@@ -638,12 +640,12 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         commands.lock();
         try {
             switch (phase) {
-                case Phase.Inside inside -> inside.node().close();
+                case Phase.Active inside -> inside.node().close();
                 case Phase.Joining joining -> stop(joining.attempt());
-                case Phase.Outside outside -> LOG.debug("swarm: nothing to stop");
+                case Phase.Inactive outside -> LOG.debug("swarm: nothing to stop");
                 case Phase.Locked locked -> LOG.debug("swarm: nothing to stop");
             }
-            phase = new Phase.Outside("");
+            phase = new Phase.Inactive("");
         } finally {
             commands.unlock();
         }

@@ -1,7 +1,7 @@
 package io.skep.daemon.node;
 
-import io.skep.agent.Executor;
-import io.skep.api.ContainerCalls;
+import io.skep.agent.exec.TaskExecutor;
+import io.skep.api.NodeCallHandler;
 import io.skep.common.NodeConditions;
 import io.skep.wire.GenericResource;
 import java.nio.file.Path;
@@ -33,13 +33,13 @@ public record NodeSettings(
         String version,
         Supplier<Map<String, String>> labels,
         List<GenericResource> genericResources,
-        @Nullable Executor executor,
+        @Nullable TaskExecutor executor,
         String withoutExecutor,
         String defaultAdvertiseAddress,
         String advertiseAddress,
         List<String> managerHints,
-        @Nullable LanNames lanNames,
-        ContainerCalls calls,
+        @Nullable LanDnsService lanNames,
+        NodeCallHandler calls,
         Optional<Path> dockerDataRoot,
         NodeConditions conditions,
         TrustedClock clock) {

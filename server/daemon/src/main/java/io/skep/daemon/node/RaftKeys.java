@@ -1,8 +1,8 @@
 package io.skep.daemon.node;
 
 import com.google.protobuf.ByteString;
-import io.skep.agent.LiveCredentials;
-import io.skep.certs.NodeCredentials;
+import io.skep.agent.ca.LiveCredentials;
+import io.skep.certs.swarm.NodeCredentials;
 import io.skep.raft.KeyRing;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

@@ -4,30 +4,30 @@ import io.grpc.Channel;
 import io.grpc.Status;
 import io.skep.agent.Agent;
 import io.skep.agent.AgentListener;
-import io.skep.agent.ClusterNetworking;
-import io.skep.agent.Enrolment;
-import io.skep.agent.Executor;
-import io.skep.agent.FileTaskStore;
 import io.skep.agent.HostDescription;
-import io.skep.agent.KnownManagers;
-import io.skep.agent.LiveCredentials;
-import io.skep.agent.ManagerChannels;
-import io.skep.agent.ManagerNetworkPlaces;
-import io.skep.agent.ManagerTransport;
-import io.skep.agent.NoExecutor;
-import io.skep.agent.NodeAddresses;
-import io.skep.agent.OwnManager;
-import io.skep.agent.TaskManager;
-import io.skep.agent.TaskRunner;
-import io.skep.api.ApiException;
-import io.skep.api.RemoteRegistry;
-import io.skep.api.SwarmNode;
+import io.skep.agent.ca.Enrolment;
+import io.skep.agent.ca.LiveCredentials;
+import io.skep.agent.exec.ClusterNetworkConfig;
+import io.skep.agent.exec.GrpcNetworkAttacher;
+import io.skep.agent.exec.NodeAddresses;
+import io.skep.agent.exec.TaskExecutor;
+import io.skep.agent.task.FileTaskStore;
+import io.skep.agent.task.RejectingTaskRunner;
+import io.skep.agent.task.TaskManager;
+import io.skep.agent.task.TaskRunner;
+import io.skep.agent.transport.KnownManagers;
+import io.skep.agent.transport.LocalManager;
+import io.skep.agent.transport.ManagerChannels;
+import io.skep.agent.transport.ManagerTransport;
+import io.skep.api.backend.RemoteRegistry;
+import io.skep.api.backend.SwarmNode;
+import io.skep.api.http.ApiException;
 import io.skep.certs.CredentialException;
-import io.skep.certs.UnlockKey;
+import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeCondition;
-import io.skep.control.CommandException;
+import io.skep.control.model.CommandException;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
-import io.skep.daemon.node.SwarmFolder.Setup;
+import io.skep.daemon.node.SwarmDirectory.Setup;
 import io.skep.manager.Manager;
 import io.skep.manager.ManagerSettings;
 import io.skep.manager.ManagerSettings.Start;
@@ -92,9 +92,9 @@ final class RunningNode implements AutoCloseable {
 
     private final SwarmNode self;
     private final NodeSettings settings;
-    private final RegistryClient registry;
-    private final SwarmFolder folder;
-    private final AccessFile rules;
+    private final ClusterRegistryClient registry;
+    private final SwarmDirectory folder;
+    private final AccessRulesFile rules;
     private final LiveCredentials credentials;
     private final KnownManagers known;
     private final AddressFollower follower;
@@ -138,8 +138,8 @@ final class RunningNode implements AutoCloseable {
     RunningNode(
             SwarmNode self,
             NodeSettings settings,
-            SwarmFolder folder,
-            AccessFile rules,
+            SwarmDirectory folder,
+            AccessRulesFile rules,
             LiveCredentials credentials,
             KnownManagers known,
             Setup setup,
@@ -148,7 +148,7 @@ final class RunningNode implements AutoCloseable {
         this.tasks = settings.executor() == null ? null : new FileTaskStore(folder.tasks());
         this.self = self;
         this.settings = settings;
-        this.registry = new RegistryClient(
+        this.registry = new ClusterRegistryClient(
                 known::all,
                 address -> new ManagerChannels(settings.version(), "", settings.clock())
                         .transport(credentials.tls())
@@ -163,8 +163,8 @@ final class RunningNode implements AutoCloseable {
         this.follower = new AddressFollower(
                 settings.advertiseAddress(), settings.defaultAdvertiseAddress(), SwarmAddresses::isLocal);
         this.location = resumed
-                ? follower.atStart(setup, SwarmAddresses.ofMachine())
-                : follower.chosen(setup, SwarmAddresses.ofMachine());
+                ? follower.atStart(setup, SwarmAddresses.ofHost())
+                : follower.afterJoin(setup, SwarmAddresses.ofHost());
         this.managerLocation = location;
         if (resumed
                 && (!location.setup().advertiseAddress().equals(setup.advertiseAddress())
@@ -172,7 +172,7 @@ final class RunningNode implements AutoCloseable {
             formerAddress = setup.advertiseAddress();
             LOG.info("swarm: this host no longer advertises its former address {}", formerAddress);
         }
-        this.reconciler = Thread.ofVirtual().name("node-role").unstarted(this::reconcileForEver);
+        this.reconciler = Thread.ofVirtual().name("node-role").unstarted(this::reconcileLoop);
     }
 
     /**
@@ -182,7 +182,7 @@ final class RunningNode implements AutoCloseable {
      * @throws RaftStorageException when its log is damaged
      */
     void startManager(Start start) throws IOException, CredentialException {
-        requireOnlyCopy();
+        requireNoDuplicateManager();
         NodeLocation at = location;
         if (!credentials.current().secrets().containsKey(RaftKeys.CURRENT)) {
             credentials.change(current -> RaftKeys.withNewKey(current, random));
@@ -203,7 +203,7 @@ final class RunningNode implements AutoCloseable {
                 wakes.offer(true);
             }
         });
-        help("node-manager-ready", () -> awaitManager(started));
+        startBackgroundTask("node-manager-ready", () -> awaitManager(started));
     }
 
     /** Starts the manager of a node that was one before; what stands in the way is tried again later. */
@@ -214,7 +214,7 @@ final class RunningNode implements AutoCloseable {
         try {
             startManager(new Start.Restart());
         } catch (IOException | CredentialException e) {
-            noteFailure(e);
+            recordFailure(e);
             LOG.error("swarm: failed to start the manager{}: {}", copied ? "" : ", retrying", e.getMessage());
         }
     }
@@ -225,12 +225,12 @@ final class RunningNode implements AutoCloseable {
      * @return false when it does not yet
      * @throws CommandException why the cluster does not take it
      */
-    boolean awaitManagerReady(Duration patience) throws InterruptedException, IOException {
+    boolean awaitManagerReady(Duration timeout) throws InterruptedException, IOException {
         Manager now = manager;
-        if (now == null || !now.awaitReady(patience)) {
+        if (now == null || !now.awaitReady(timeout)) {
             return false;
         }
-        managerIsReady(now);
+        onManagerReady(now);
         return true;
     }
 
@@ -245,10 +245,10 @@ final class RunningNode implements AutoCloseable {
                 settings.version(),
                 credentials,
                 known,
-                new Own(),
+                new AgentLocalManager(),
                 this::describe,
                 tasksRunner,
-                new FromAgent(),
+                new AgentEvents(),
                 settings.clock(),
                 random);
         agent = started;
@@ -258,18 +258,18 @@ final class RunningNode implements AutoCloseable {
             wakes.offer(true);
         });
         if (settings.lanNames() != null) {
-            settings.lanNames().enter(location.advertise().host());
+            settings.lanNames().start(location.advertise().host());
         }
         reconciler.start();
-        help("node-watch", () -> watch(started));
-        help("node-find-managers", this::findManagers);
+        startBackgroundTask("node-watch", () -> watch(started));
+        startBackgroundTask("node-find-managers", this::findManagers);
         wakes.offer(true);
     }
 
     private TaskRunner taskRunner() {
-        Executor executor = settings.executor();
+        TaskExecutor executor = settings.executor();
         if (executor == null || tasks == null) {
-            return new NoExecutor(settings.withoutExecutor(), settings.clock());
+            return new RejectingTaskRunner(settings.withoutExecutor(), settings.clock());
         }
         return new TaskManager(executor, tasks, settings.clock());
     }
@@ -322,7 +322,7 @@ final class RunningNode implements AutoCloseable {
     }
 
     /** Records why the manager is not running. A corrupt Raft log is permanent, so callers stop waiting. */
-    private void noteFailure(Exception e) {
+    private void recordFailure(Exception e) {
         error = String.valueOf(e.getMessage());
         logDamaged = e instanceof RaftStorageException storage && storage.reason() == Reason.DAMAGED;
         signalManagerChanged();
@@ -388,7 +388,7 @@ final class RunningNode implements AutoCloseable {
         CompletableFuture<Void> left = new CompletableFuture<>();
         Thread thread = Thread.ofVirtual().name("node-leave").start(() -> {
             try {
-                now.reportOwnNodeGone();
+                now.reportOwnNodeDown();
                 demote(now);
                 left.complete(null);
             } catch (CommandException e) {
@@ -466,7 +466,7 @@ final class RunningNode implements AutoCloseable {
         }
         health.close();
         if (settings.lanNames() != null) {
-            settings.lanNames().leave();
+            settings.lanNames().stop();
         }
         stopAgent();
         reconciler.interrupt();
@@ -509,7 +509,7 @@ final class RunningNode implements AutoCloseable {
         }
     }
 
-    private void help(String name, Helper helper) {
+    private void startBackgroundTask(String name, BackgroundTask helper) {
         Thread thread = Thread.ofVirtual().name(name).unstarted(() -> {
             try {
                 helper.run();
@@ -524,7 +524,7 @@ final class RunningNode implements AutoCloseable {
         thread.start();
     }
 
-    private interface Helper {
+    private interface BackgroundTask {
         void run() throws InterruptedException;
     }
 
@@ -534,7 +534,7 @@ final class RunningNode implements AutoCloseable {
                 LOG.info("swarm: waiting for a quorum of managers node.id={}", nodeId());
             }
             if (manager == started) {
-                managerIsReady(started);
+                onManagerReady(started);
                 wakes.offer(true);
             }
         } catch (CommandException e) {
@@ -546,7 +546,7 @@ final class RunningNode implements AutoCloseable {
         }
     }
 
-    private synchronized void managerIsReady(Manager ready) throws IOException {
+    private synchronized void onManagerReady(Manager ready) throws IOException {
         if (manager != ready || managerReady) {
             return;
         }
@@ -556,7 +556,7 @@ final class RunningNode implements AutoCloseable {
         managerReady = true;
         error = "";
         if (agent != null) {
-            agent.managerAnswers();
+            agent.onManagerReachable();
         }
     }
 
@@ -628,7 +628,7 @@ final class RunningNode implements AutoCloseable {
     private synchronized void followAddresses(Agent running) {
         NodeLocation before = location;
         try {
-            location = follower.afterChange(before, SwarmAddresses.ofMachine());
+            location = follower.afterChange(before, SwarmAddresses.ofHost());
         } catch (ApiException e) {
             LOG.debug("swarm: interfaces changed while being read: {}", e.getMessage());
             addressChanges.offer(true);
@@ -649,7 +649,7 @@ final class RunningNode implements AutoCloseable {
             useLocation();
         }
         if (settings.lanNames() != null) {
-            settings.lanNames().enter(location.advertise().host());
+            settings.lanNames().start(location.advertise().host());
         }
         wakes.offer(true);
         running.reconnect();
@@ -657,15 +657,15 @@ final class RunningNode implements AutoCloseable {
 
     /** Stores the addresses, and lets the tasks' networks use them. */
     private synchronized void useLocation() {
-        Executor executor = settings.executor();
+        TaskExecutor executor = settings.executor();
         if (executor != null) {
             NodeAddresses addresses = new NodeAddresses(
                     nodeId(), location.listen().host(), location.advertise().host(), location.dataPath());
             ManagerTransport transport = new ManagerChannels(
-                            settings.version(), executor.unavailable(), settings.clock())
+                            settings.version(), executor.unavailableReason(), settings.clock())
                     .transport(credentials.tls());
-            executor.enter(addresses, new ManagerNetworkPlaces(known, transport), () -> {
-                Peer own = new Own().peer();
+            executor.configureNode(addresses, new GrpcNetworkAttacher(known, transport), () -> {
+                Peer own = new AgentLocalManager().peer();
                 Peer manager = own == null ? known.pick() : own;
                 if (manager == null) {
                     throw new IOException("no manager is known");
@@ -691,14 +691,14 @@ final class RunningNode implements AutoCloseable {
      * Fails if this manager's former address answers with its node id. Two copies of one Raft member could vote twice,
      * so this one stays off until the daemon is restarted.
      */
-    private void requireOnlyCopy() throws IOException {
+    private void requireNoDuplicateManager() throws IOException {
         String former = formerAddress;
         if (former != null
                 && !copied
-                && !SwarmAddresses.isLocal(Enrolment.address(former).getAddress())) {
+                && !SwarmAddresses.isLocal(Enrolment.parseAddress(former).getAddress())) {
             try {
                 copied = new ManagerProbe(credentials.tls())
-                        .nodeId(Enrolment.address(former))
+                        .nodeId(Enrolment.parseAddress(former))
                         .equals(nodeId());
             } catch (IOException e) {
                 LOG.debug("swarm: no manager at the former address {}: {}", former, e.getMessage());
@@ -714,7 +714,7 @@ final class RunningNode implements AutoCloseable {
     }
 
     /** Gives the agent the address of this node's own manager. */
-    private final class Own implements OwnManager {
+    private final class AgentLocalManager implements LocalManager {
         @Override
         public @Nullable Peer peer() {
             if (manager == null) {
@@ -735,7 +735,7 @@ final class RunningNode implements AutoCloseable {
         }
 
         @Override
-        public List<Peer> others() {
+        public List<Peer> otherManagers() {
             return remoteManagers().stream()
                     .filter(peer -> !peer.getNodeId().equals(nodeId()))
                     .toList();
@@ -745,7 +745,7 @@ final class RunningNode implements AutoCloseable {
     private NodeDescription describe() {
         Map<String, String> labels = new HashMap<>(settings.labels().get());
         labels.put(HostDescription.LABEL_VERSION, settings.version());
-        Executor executor = settings.executor();
+        TaskExecutor executor = settings.executor();
         NodeDescription host = new HostDescription(
                         settings.version(),
                         labels,
@@ -753,14 +753,15 @@ final class RunningNode implements AutoCloseable {
                         executor == null ? List.of() : executor.drivers())
                 .get();
         return HostReport.addTo(host.toBuilder(), settings.conditions())
-                .addAllAddresses(LanAddresses.around(location.advertise().host()).stream()
-                        .map(Subnet::text)
-                        .toList())
+                .addAllAddresses(
+                        LanAddresses.onSameInterface(location.advertise().host()).stream()
+                                .map(Subnet::text)
+                                .toList())
                 .setAnswersNames(settings.lanNames() != null)
                 .build();
     }
 
-    private void reconcileForEver() {
+    private void reconcileLoop() {
         boolean failed = false;
         try {
             while (stop.getCount() > 0) {
@@ -780,7 +781,7 @@ final class RunningNode implements AutoCloseable {
                         return;
                     }
                     failed = true;
-                    noteFailure(e);
+                    recordFailure(e);
                     LOG.error(
                             "swarm: failed to apply the node's role or autolock setting, retrying: {}", e.getMessage());
                 } catch (TimeoutException e) {
@@ -826,7 +827,7 @@ final class RunningNode implements AutoCloseable {
                     || !managerLocation.listen().equals(location.listen())) {
                 moveManager(now);
             } else {
-                new FeatureLevelFile(settings.dataRoot()).raiseTo(FeatureLevel.inUse(now.local()));
+                new FeatureLevelFile(settings.dataRoot()).raiseTo(FeatureLevel.inUse(now.localState()));
                 followUnlockKey(now);
             }
         } else if (now != null) {
@@ -850,8 +851,8 @@ final class RunningNode implements AutoCloseable {
             throw new IOException("no other manager is known");
         }
         if (!new Enrolment(settings.version(), settings.clock(), random)
-                .takesManagers(others.getFirst(), credentials.current())) {
-            throw new IOException(Refusals.managedByDocker(nodeId()));
+                .acceptsManagers(others.getFirst(), credentials.current())) {
+            throw new IOException(SwarmErrors.managedByDocker(nodeId()));
         }
         folder.deleteRaft();
         startManager(new Start.Join(others));
@@ -861,7 +862,7 @@ final class RunningNode implements AutoCloseable {
     private void moveManager(Manager now) throws IOException, CredentialException {
         setManager(null);
         managerReady = false;
-        now.end();
+        now.abort();
         becomeManager();
         Agent running = agent;
         if (running != null) {
@@ -888,14 +889,14 @@ final class RunningNode implements AutoCloseable {
      */
     private void followUnlockKey(Manager now)
             throws IOException, CredentialException, InterruptedException, ExecutionException, TimeoutException {
-        Cluster cluster = now.local().cluster();
+        Cluster cluster = now.localState().cluster();
         if (cluster == null) {
             return;
         }
         long version = cluster.getMeta().getVersion().getIndex();
         UnlockKey wanted = null;
         for (EncryptionKey key : cluster.getUnlockKeysList()) {
-            if (key.getSubsystem().equals(FirstManager.UNLOCK_SUBSYSTEM)) {
+            if (key.getSubsystem().equals(ClusterBootstrap.UNLOCK_SUBSYSTEM)) {
                 wanted = new UnlockKey(key.getKey());
             }
         }
@@ -944,9 +945,9 @@ final class RunningNode implements AutoCloseable {
     }
 
     /** Handles the agent's events. */
-    private final class FromAgent implements AgentListener {
+    private final class AgentEvents implements AgentListener {
         @Override
-        public void registered() {
+        public void onRegistered() {
             health.registered();
             if (formerAddress != null && !copied) {
                 formerAddress = null;
@@ -956,28 +957,28 @@ final class RunningNode implements AutoCloseable {
         }
 
         @Override
-        public void message(SessionMessage message) {
+        public void onSessionMessage(SessionMessage message) {
             if (settings.lanNames() != null) {
-                settings.lanNames().tell(message.getNames());
+                settings.lanNames().update(message.getNames());
             }
             if (message.hasNode()) {
                 HostReport.checkSubnets(message.getNode(), settings.conditions());
             }
-            registry.heard(message.getRegistry());
+            registry.updateSettings(message.getRegistry());
             saveManagers();
             saveManagerNames(message.getManagerNamesList());
             // A manager has the rules in its state, and one of an older version does not know of any.
             if (!isManager() && message.hasAccess()) {
-                rules.heard(message.getAccess());
+                rules.update(message.getAccess());
             }
         }
 
         @Override
-        public void called(String callId, Channel manager) {
+        public void onNodeCall(String callId, Channel manager) {
             Thread.ofVirtual()
                     .name("node-call")
                     .start(() -> settings.calls()
-                            .answer(
+                            .handle(
                                     self,
                                     callId,
                                     NodeCallsGrpc.newBlockingV2Stub(manager).answer()));
@@ -986,22 +987,23 @@ final class RunningNode implements AutoCloseable {
         /** The other host has the same address in the ingress network. */
         private void leaveIngress() {
             TaskRunner running = runner;
-            ClusterNetworking last = tasks == null ? null : tasks.networking();
+            ClusterNetworkConfig last = tasks == null ? null : tasks.networkConfig();
             if (running != null && last != null) {
-                running.networking(new ClusterNetworking(List.of(), last.dataPort(), last.keys(), last.managers()));
+                running.setNetworkConfig(
+                        new ClusterNetworkConfig(List.of(), last.dataPort(), last.keys(), last.managers()));
             }
         }
 
         @Override
-        public void disconnected(boolean wasRegistered, Status status) {
+        public void onDisconnected(boolean wasRegistered, Status status) {
             LOG.debug("swarm: agent session ended: {}", status);
             health.disconnected(status);
             if (status.getCode() == Status.Code.ALREADY_EXISTS) {
                 leaveIngress();
                 wakes.offer(true);
             }
-            if (Refusals.saysRemoved(status, nodeId()) && !removed) {
-                error = Refusals.removedText();
+            if (SwarmErrors.isNodeRemoved(status, nodeId()) && !removed) {
+                error = SwarmErrors.removedText();
                 LOG.error("swarm: {}", error);
                 removed = true;
                 wakes.offer(true);

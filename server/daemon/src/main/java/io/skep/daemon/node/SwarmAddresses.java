@@ -1,6 +1,6 @@
 package io.skep.daemon.node;
 
-import io.skep.api.ApiException;
+import io.skep.api.http.ApiException;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.Inet4Address;
@@ -54,7 +54,7 @@ record SwarmAddresses(List<Interface> interfaces) {
         interfaces = List.copyOf(interfaces);
     }
 
-    static SwarmAddresses ofMachine() {
+    static SwarmAddresses ofHost() {
         try {
             List<Interface> found = new ArrayList<>();
             for (NetworkInterface each : Collections.list(NetworkInterface.getNetworkInterfaces())) {
@@ -123,7 +123,7 @@ record SwarmAddresses(List<Interface> interfaces) {
     }
 
     /** Returns the address from which this machine reaches another; nothing is sent. */
-    static InetAddress towards(InetSocketAddress remote) {
+    static InetAddress sourceAddressFor(InetSocketAddress remote) {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(remote);
             return socket.getLocalAddress();

@@ -92,7 +92,7 @@ public final class TrustedClock implements InstantSource, AutoCloseable {
 
     private static Optional<Instant> kernelTime() {
         try {
-            return LinuxClock.synchronisedTime();
+            return LinuxClock.synchronizedTime();
         } catch (LinuxException e) {
             // Denied by a seccomp filter, for one.
             return Optional.empty();

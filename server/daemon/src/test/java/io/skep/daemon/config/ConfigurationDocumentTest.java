@@ -16,43 +16,45 @@ class ConfigurationDocumentTest {
     private static final Path DOCUMENT = Path.of("../../docs/configuration.md");
 
     @Test
-    void theTableOfKeysIsThatOfTheCode() throws IOException {
+    void keyTableMatchesCode() throws IOException {
         assertTable(
                 "keys",
                 "| key | flag | value | default | reload | description |",
-                Arrays.stream(Key.values()).map(ConfigurationDocumentTest::row).toList());
+                Arrays.stream(ConfigKey.values())
+                        .map(ConfigurationDocumentTest::row)
+                        .toList());
     }
 
     @Test
-    void theTablesOfForeignKeysAreThoseOfTheCode() throws IOException {
+    void dockerdOnlyTablesMatchCode() throws IOException {
         assertTable("harmless", "| key | flag | reason |", foreign(true));
         assertTable("refused", "| key | flag | alternative |", foreign(false));
     }
 
     private static List<String> foreign(boolean harmless) {
-        return ForeignKey.ALL.stream()
-                .filter(foreign -> foreign.isHarmless() == harmless)
+        return DockerdOnlyOption.ALL.stream()
+                .filter(foreign -> foreign.isAlwaysIgnored() == harmless)
                 .map(foreign -> "| " + code(foreign.key() == null ? List.of() : List.of(foreign.key())) + " | "
                         + code(foreign.flags()) + " | " + foreign.hint() + " |")
                 .sorted()
                 .toList();
     }
 
-    private static String row(Key key) {
-        Surroundings linux = new Surroundings(Map.of(), false, Path.of("~"), false);
-        Settings settings = new Settings(Map.of(), Map.of(), linux);
+    private static String row(ConfigKey key) {
+        HostEnvironment linux = new HostEnvironment(Map.of(), false, Path.of("~"), false);
+        ConfigurationResolver settings = new ConfigurationResolver(Map.of(), Map.of(), linux);
         settings.resolve();
         String standard = settings.rows().getOrDefault(key, List.of()).stream()
-                .map(Settings.Row::value)
+                .map(ConfigurationResolver.Row::value)
                 .map(value -> value.replace(Path.of("~").toAbsolutePath().toString(), "~"))
                 .collect(Collectors.joining(", "));
         String placeholder = key.placeholder.isEmpty() ? "" : ", `" + key.placeholder.replace("|", "\\|") + "`";
         return "| `" + key.key + "` | " + code(List.of(key.flags())) + " | " + kind(key) + placeholder + " | "
                 + (standard.isEmpty() ? "" : "`" + standard + "`") + " | "
-                + (Key.RELOADABLE.contains(key) ? "yes" : "no") + " | " + key.description + " |";
+                + (ConfigKey.RELOADABLE.contains(key) ? "yes" : "no") + " | " + key.description + " |";
     }
 
-    private static String kind(Key key) {
+    private static String kind(ConfigKey key) {
         return switch (key.type) {
             case STRING -> "string";
             case BOOLEAN -> "boolean";

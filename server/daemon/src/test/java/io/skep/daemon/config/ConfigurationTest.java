@@ -11,7 +11,7 @@ import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.LogConfig;
 import io.skep.engine.record.Resources;
 import io.skep.engine.record.Ulimit;
-import io.skep.image.oci.RegistrySettings;
+import io.skep.image.distribution.RegistrySettings;
 import io.skep.network.NetworkSettings;
 import io.skep.network.kernel.Subnet;
 import io.skep.wire.DiscreteGenericResource;
@@ -118,7 +118,10 @@ class ConfigurationTest {
             """;
 
     private static final Configuration EVERYTHING_RESOLVED = new Configuration(
-            List.of(new Host.Tcp("0.0.0.0", 2376), new Host.Inherited("api"), new Host.Unix(Path.of("/run/x.sock"))),
+            List.of(
+                    new ListenHost.Tcp("0.0.0.0", 2376),
+                    new ListenHost.Inherited("api"),
+                    new ListenHost.Unix(Path.of("/run/x.sock"))),
             "wheel",
             true,
             new Configuration.Tls(
@@ -170,8 +173,8 @@ class ConfigurationTest {
                             2,
                             4,
                             7,
-                            RegistrySettings.DEFAULT.retryPause(),
-                            RegistrySettings.DEFAULT.silenceMax()),
+                            RegistrySettings.DEFAULT.retryDelay(),
+                            RegistrySettings.DEFAULT.readTimeout()),
                     new NetworkSettings(
                             List.of(NetworkSettings.Pool.of("10.10.0.0/16", 24)),
                             new NetworkSettings.DefaultBridge(
@@ -208,7 +211,7 @@ class ConfigurationTest {
                             .build(),
                     2L << 30));
 
-    private static final Surroundings LINUX = new Surroundings(Map.of(), false, Path.of("/root"), false);
+    private static final HostEnvironment LINUX = new HostEnvironment(Map.of(), false, Path.of("/root"), false);
 
     @TempDir
     Path folder;
@@ -217,7 +220,7 @@ class ConfigurationTest {
     void defaults() {
         assertThat(load("{}").configuration())
                 .isEqualTo(new Configuration(
-                        List.of(new Host.Unix(Path.of("/var/run/docker.sock"))),
+                        List.of(new ListenHost.Unix(Path.of("/var/run/docker.sock"))),
                         "docker",
                         false,
                         new Configuration.Tls(
@@ -245,7 +248,7 @@ class ConfigurationTest {
                                 "",
                                 "",
                                 RegistrySettings.DEFAULT,
-                                NetworkSettings.USUAL,
+                                NetworkSettings.DEFAULT,
                                 HostConfig.newBuilder()
                                         .setLogConfig(LogConfig.newBuilder().setType("json-file"))
                                         .setShmSize(64 << 20)
@@ -257,10 +260,10 @@ class ConfigurationTest {
     @Test
     void defaultsAreExplainedAsSuch() {
         assertThat(load("{}").values())
-                .allSatisfy(value -> assertThat(value.sources()).containsExactly(new Source.Default()))
+                .allSatisfy(value -> assertThat(value.sources()).containsExactly(new SettingSource.Default()))
                 .extracting(LoadedConfiguration.Value::key)
                 .containsExactlyElementsOf(
-                        Arrays.stream(Key.values()).map(key -> key.key).toList());
+                        Arrays.stream(ConfigKey.values()).map(key -> key.key).toList());
     }
 
     @Test
@@ -269,7 +272,8 @@ class ConfigurationTest {
         assertThat(loaded.configuration()).isEqualTo(EVERYTHING_RESOLVED);
         assertThat(loaded.values())
                 .as("each key is in the sample, so none has its default")
-                .allSatisfy(value -> assertThat(value.sources()).singleElement().isInstanceOf(Source.File.class));
+                .allSatisfy(
+                        value -> assertThat(value.sources()).singleElement().isInstanceOf(SettingSource.File.class));
     }
 
     @Test
@@ -369,11 +373,12 @@ class ConfigurationTest {
                 "--max-download-attempts=7");
         assertThat(loaded.configuration()).isEqualTo(EVERYTHING_RESOLVED);
         assertThat(loaded.values())
-                .allSatisfy(value -> assertThat(value.sources()).singleElement().isInstanceOf(Source.Flag.class));
+                .allSatisfy(
+                        value -> assertThat(value.sources()).singleElement().isInstanceOf(SettingSource.Flag.class));
     }
 
     @Test
-    void theCacheOfBuildsIsAsLargeAsDockersFileSays() {
+    void readsBuildCacheSizeFromDockerKeys() {
         assertThat(load("{}").configuration().engine().buildCacheBytes()).isEqualTo(10L << 30);
         assertThat(load("{\"builder\": {\"gc\": {\"enabled\": true, \"defaultKeepStorage\": \"2GB\"}}}")
                         .configuration()
@@ -417,8 +422,8 @@ class ConfigurationTest {
     }
 
     @Test
-    void aFlagHoldsOverTheFileAndTheFileOverTheEnvironment() {
-        Surroundings environment = new Surroundings(
+    void flagOverridesFileOverridesEnvironment() {
+        HostEnvironment environment = new HostEnvironment(
                 Map.of("DOCKER_TLS_VERIFY", "1", "DOCKER_CERT_PATH", "/env"), false, Path.of("/root"), false);
         LoadedConfiguration loaded = load(
                 "{\"tlscacert\": \"/file/ca.pem\", \"tlscert\": \"/file/cert.pem\"}",
@@ -435,7 +440,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void hostsOfFileAndFlagsAddUpAndCollapse() {
+    void mergesAndDeduplicatesHosts() {
         LoadedConfiguration loaded = load(
                 "{\"tlsverify\": true, \"hosts\": [\"tcp://0.0.0.0:2376\", \"fd://\"]}",
                 "-H=fd://*",
@@ -443,19 +448,19 @@ class ConfigurationTest {
                 "-H=unix://");
         assertThat(loaded.configuration().hosts())
                 .containsExactly(
-                        new Host.Tcp("0.0.0.0", 2376),
-                        new Host.Inherited(""),
-                        new Host.Unix(Path.of("/var/run/docker.sock")));
+                        new ListenHost.Tcp("0.0.0.0", 2376),
+                        new ListenHost.Inherited(""),
+                        new ListenHost.Unix(Path.of("/var/run/docker.sock")));
         assertThat(sources(loaded, "hosts"))
                 .isEqualTo(file() + ":1:31, flag --host; " + file() + ":1:53, flag --host; flag --host");
     }
 
     @Test
-    void theFilesSocketsAreServedWhenNobodySaysWhereToListen() {
-        Surroundings activated = new Surroundings(Map.of(), false, Path.of("/root"), true);
-        assertThat(load("{}", activated).configuration().hosts()).containsExactly(new Host.Inherited(""));
+    void defaultsToInheritedSockets() {
+        HostEnvironment activated = new HostEnvironment(Map.of(), false, Path.of("/root"), true);
+        assertThat(load("{}", activated).configuration().hosts()).containsExactly(new ListenHost.Inherited(""));
         assertThat(load("{}", activated, "-H=unix:///x").configuration().hosts())
-                .containsExactly(new Host.Unix(Path.of("/x")));
+                .containsExactly(new ListenHost.Unix(Path.of("/x")));
     }
 
     @Test
@@ -466,7 +471,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void theLastOfAFlagHolds() {
+    void lastRepeatedFlagWins() {
         assertThat(load("{\"debug\": true}", "-D", "--debug=false", "--data-root=/a", "--data-root=/b")
                         .configuration())
                 .satisfies(configuration -> {
@@ -477,7 +482,7 @@ class ConfigurationTest {
 
     /** Docker's documented example sets most keys to the empty string, which means nothing there. */
     @Test
-    void anEmptyStringInTheFileIsNoValue() {
+    void emptyStringMeansUnset() {
         Configuration empty = load("{\"data-root\": \"\", \"exec-root\": \"\", \"pidfile\": \"\", \"log-level\": \"\","
                         + " \"tlscacert\": \"\", \"swarm-default-advertise-addr\": \"\", \"hosts\": [], \"labels\": []}")
                 .configuration();
@@ -491,25 +496,25 @@ class ConfigurationTest {
 
     @Test
     void theDefaultFileMayBeMissingButANamedOneMayNot() {
-        assertThat(LoadedConfiguration.load(Arguments.parse(List.of()), windows())
+        assertThat(LoadedConfiguration.load(DaemonArguments.parse(List.of()), windows())
                         .file())
                 .isEmpty();
         Path missing = folder.resolve("missing.json");
-        assertThatThrownBy(() ->
-                        LoadedConfiguration.load(Arguments.parse(List.of("--config-file", missing.toString())), LINUX))
+        assertThatThrownBy(() -> LoadedConfiguration.load(
+                        DaemonArguments.parse(List.of("--config-file", missing.toString())), LINUX))
                 .hasMessage(missing + ": configuration file not found; create it or check --config-file");
-        assertThatThrownBy(
-                        () -> LoadedConfiguration.load(Arguments.parse(List.of("--config-file", "/dev/zero")), LINUX))
+        assertThatThrownBy(() ->
+                        LoadedConfiguration.load(DaemonArguments.parse(List.of("--config-file", "/dev/zero")), LINUX))
                 .hasMessageContaining("/dev/zero: too large for a configuration file (limit: 1048576 bytes)");
     }
 
     @Test
-    void windowsHasItsOwnPlaces() {
-        Configuration configuration =
-                LoadedConfiguration.load(Arguments.parse(List.of()), windows()).configuration();
+    void usesWindowsDefaultPaths() {
+        Configuration configuration = LoadedConfiguration.load(DaemonArguments.parse(List.of()), windows())
+                .configuration();
         assertThat(windows().defaultConfigurationFile()).isEqualTo(folder.resolve("skep/daemon.json"));
         assertThat(configuration.dataRoot()).isEqualTo(folder.resolve("skep/data"));
-        assertThat(configuration.hosts()).containsExactly(new Host.Unix(folder.resolve("skep/skep.sock")));
+        assertThat(configuration.hosts()).containsExactly(new ListenHost.Unix(folder.resolve("skep/skep.sock")));
     }
 
     @ParameterizedTest
@@ -525,7 +530,7 @@ class ConfigurationTest {
                 "{\"tls\": false, \"tlsverify\": true}  | MUTUAL",
                 "{\"tls\": true, \"tlsverify\": false}  | SERVER",
             })
-    void tlsAsDockerMeansIt(String json, TlsMode mode) {
+    void tlsFlagsMatchDocker(String json, TlsMode mode) {
         LoadedConfiguration loaded = load(json);
         assertThat(loaded.configuration().tls().mode()).isEqualTo(mode);
         String tls = loaded.values().stream()
@@ -554,7 +559,7 @@ class ConfigurationTest {
                 "tcp://0.0.0.0:2376     | --tlsverify           | true",
                 "tcp://0.0.0.0:2375     | --insecure-plain-tcp  | true",
             })
-    void noOpenPortBeyondThisMachine(String host, String flag, boolean allowed) {
+    void rejectsUnauthenticatedNonLoopbackTcp(String host, String flag, boolean allowed) {
         String[] flags = flag == null ? new String[] {"-H", host} : new String[] {"-H", host, flag};
         if (allowed) {
             assertThat(load("{}", flags).configuration().hosts()).hasSize(1);
@@ -594,12 +599,12 @@ class ConfigurationTest {
                 "[]                              | 1:1: the file must contain a JSON object, not an array",
                 "{\"default-address-pools\": [{\"base\": 1}]} | 1:29: each element of \"default-address-pools\" must have \"base\" (a string) and \"size\" (a number), not \"base\" as a number",
             })
-    void mistakesInTheFileAreToldWithTheirPlace(String json, String message) {
+    void reportsFileErrorsWithPosition(String json, String message) {
         assertThatThrownBy(() -> load(json)).hasMessage(file() + ":" + message);
     }
 
     @Test
-    void noValueOfAnyKeyShowsTheTextOfAJavaException() {
+    void neverShowsJavaExceptionText() {
         List<String> numbers = List.of("1450.0", "1e3", "-1", "99999999999", "9".repeat(30));
         List<String> texts = List.of(
                 "x y",
@@ -619,7 +624,7 @@ class ConfigurationTest {
                 "udp://a:99999");
         Pattern leaked =
                 Pattern.compile("Exception|java\\.|For input string|Illegal|at index|literal|Input length|Nul |null");
-        for (Key key : Key.values()) {
+        for (ConfigKey key : ConfigKey.values()) {
             Stream<String> quoted = texts.stream().map(text -> '"' + text + '"');
             Stream<String> values = switch (key.type) {
                 case BOOLEAN, INTEGER -> numbers.stream();
@@ -651,7 +656,7 @@ class ConfigurationTest {
 
     /** What is said of one value does not follow from another wrong one. */
     @Test
-    void allWrongValuesAreToldAtOnce() {
+    void reportsAllInvalidValuesTogether() {
         assertThatThrownBy(() -> load("""
                         {"log-level": "loud",
                          "bip": "10.0.0.0/8", "fixed-cidr": "10.1.0.0/16", "default-gateway": "10.0.0.9",
@@ -706,7 +711,7 @@ class ConfigurationTest {
                 "{\"iptables\": false} | 1:14: iptables: \"false\": cannot be disabled: Skep keeps the rules that containers need in its own nftables table; remove it",
                 "{\"default-address-pools\": [{\"base\": \"10.0.0.0/16\", \"size\": 8}]} | 1:28: default-address-pools: \"base=10.0.0.0/16,size=8\": invalid size: expected a prefix length from 16 to 32",
             })
-    void badValuesAreToldWithTheirPlace(String json, String message) {
+    void reportsInvalidValuesWithPosition(String json, String message) {
         assertThatThrownBy(() -> load(json)).hasMessage(file() + ":" + message);
     }
 
@@ -722,8 +727,8 @@ class ConfigurationTest {
                 "--selinux-enabled | Skep does not support the flag --selinux-enabled: Skep does not set SELinux labels",
                 "-szfs             | Skep does not support the flag -s: Skep always uses overlayfs; remove it",
             })
-    void mistakesInTheCommandLineAreUsageMistakes(String argument, String message) {
-        assertThatThrownBy(() -> Arguments.parse(List.of(argument)))
+    void commandLineErrorsAreUsageErrors(String argument, String message) {
+        assertThatThrownBy(() -> DaemonArguments.parse(List.of(argument)))
                 .hasMessage(message)
                 .isInstanceOfSatisfying(
                         ConfigurationException.class,
@@ -742,7 +747,7 @@ class ConfigurationTest {
     @Test
     void everyKeyOfDockersDocumentedExampleIsKnown() {
         for (String key : DockerdKeys.DOCUMENTED_KEYS) {
-            assertThat(ConfigurationFile.isKnown(key) ^ ForeignKey.byKey(key) != null)
+            assertThat(ConfigurationFile.isKnown(key) ^ DockerdOnlyOption.byKey(key) != null)
                     .as(key)
                     .isTrue();
         }
@@ -751,18 +756,18 @@ class ConfigurationTest {
     @Test
     void everyFlagOfDockerdIsKnown() {
         for (String flag : DockerdKeys.FLAGS) {
-            assertThat(Arguments.usage().contains(flag) ^ ForeignKey.byFlag(flag) != null)
+            assertThat(DaemonArguments.usage().contains(flag) ^ DockerdOnlyOption.byFlag(flag) != null)
                     .as(flag)
                     .isTrue();
         }
     }
 
     @Test
-    void aForeignKeyIsAcceptedWhereItChangesNothingAndElseNamedWithAHint() {
-        for (ForeignKey foreign : ForeignKey.ALL) {
+    void dockerdOnlyKeyIsIgnoredOrRejectedWithHint() {
+        for (DockerdOnlyOption foreign : DockerdOnlyOption.ALL) {
             if (foreign.key() != null) {
                 for (String unset : List.of("null", "\"\"", "[]", "{}", "false", "0")) {
-                    if (unset.equals("0") && foreign.key().equals(ForeignKey.STOP_TIMEOUT)) {
+                    if (unset.equals("0") && foreign.key().equals(DockerdOnlyOption.STOP_TIMEOUT)) {
                         assertThatThrownBy(() -> load("{\"default-stop-timeout\": 0}"))
                                 .hasMessageContaining("--stop-timeout");
                         continue;
@@ -772,8 +777,8 @@ class ConfigurationTest {
                             .isEqualTo(load("{}").configuration());
                 }
                 String json = "{\"" + foreign.key() + "\": {\"a\": [1]}}";
-                if (foreign.isHarmless()) {
-                    assertThat(load(json).passed())
+                if (foreign.isAlwaysIgnored()) {
+                    assertThat(load(json).ignored())
                             .containsExactly(file() + ":1:2: " + foreign.key() + " has no effect: " + foreign.hint());
                 } else {
                     assertThatThrownBy(() -> load(json))
@@ -798,22 +803,22 @@ class ConfigurationTest {
                         + " \"features\": {\"buildkit\": true}}",
                 "{\"userland-proxy\": true, \"max-concurrent-downloads\": 0}",
             })
-    void whatChangesNothingIsAccepted(String json) {
+    void acceptsValuesWithoutEffect(String json) {
         assertThat(load(json).configuration()).isEqualTo(load("{}").configuration());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-    void aByteOrderMarkSaysHowTheFileIsWritten(String charset) throws IOException {
+    void honoursByteOrderMark(String charset) throws IOException {
         Files.write(file(), "\uFEFF{\"labels\": [\"ort=Köln\"]}\r\n".getBytes(Charset.forName(charset)));
-        assertThat(LoadedConfiguration.load(Arguments.parse(List.of("--config-file=" + file())), LINUX)
+        assertThat(LoadedConfiguration.load(DaemonArguments.parse(List.of("--config-file=" + file())), LINUX)
                         .configuration()
                         .labels())
                 .isEqualTo(Map.of("ort", "Köln"));
     }
 
     @Test
-    void allKeysThatCannotBeTakenAreToldAtOnce() {
+    void reportsAllInvalidKeysTogether() {
         assertThatThrownBy(() -> load("{\"userns-remap\": \"default\",\n\"debug\": 1,\n\"tsl\": true, \"ipv6\": true}"))
                 .hasMessage(file()
                         + ":1:2: Skep does not support \"userns-remap\": containers run in the host's user"
@@ -822,17 +827,17 @@ class ConfigurationTest {
     }
 
     @Test
-    void flagsThatChangeNothingAreAcceptedWithTheirValues() {
+    void acceptsIgnoredFlagsWithValues() {
         LoadedConfiguration loaded =
                 load("{}", "--live-restore", "-s", "overlay2", "--exec-opt=native.cgroupdriver=systemd", "-D");
         assertThat(loaded.configuration().log().level()).isEqualTo(LogLevel.DEBUG);
         assertThat(loaded.explanation())
                 .contains("flag --live-restore: --live-restore has no effect: containers always keep running");
-        assertThat(loaded.passed()).hasSize(3);
+        assertThat(loaded.ignored()).hasSize(3);
     }
 
     @Test
-    void aProfileOfSystemCallsIsReadFromItsFile() throws IOException {
+    void readsSeccompProfileFromFile() throws IOException {
         Path profile = Files.writeString(folder.resolve("profile.json"), "{\"defaultAction\": \"SCMP_ACT_ALLOW\"}");
         assertThat(load("{}", "--seccomp-profile=" + profile)
                         .configuration()
@@ -848,7 +853,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void oneAddressForTheHostNeedsNoBrackets() {
+    void acceptsSingleHostGatewayIp() {
         assertThat(load("{\"host-gateway-ip\": \"10.0.0.7\", \"https-proxy\": \"\"}")
                         .configuration()
                         .engine()
@@ -868,11 +873,11 @@ class ConfigurationTest {
     }
 
     @Test
-    void noKeyIsBothOwnAndForeign() {
-        assertThat(EnumSet.allOf(Key.class)).noneMatch(key -> ForeignKey.byKey(key.key) != null);
-        assertThat(EnumSet.allOf(Key.class))
+    void noKeyIsBothSupportedAndDockerdOnly() {
+        assertThat(EnumSet.allOf(ConfigKey.class)).noneMatch(key -> DockerdOnlyOption.byKey(key.key) != null);
+        assertThat(EnumSet.allOf(ConfigKey.class))
                 .flatMap(key -> List.of(key.flags()))
-                .noneMatch(flag -> ForeignKey.byFlag(flag) != null);
+                .noneMatch(flag -> DockerdOnlyOption.byFlag(flag) != null);
     }
 
     @Test
@@ -889,19 +894,21 @@ class ConfigurationTest {
 
     @Test
     void flagsAreReadAsDockerdReadsThem() {
-        Arguments arguments = Arguments.parse(List.of(
+        DaemonArguments arguments = DaemonArguments.parse(List.of(
                 "-DHunix:///a", "-H=unix:///b", "-H", "-c", "--tls=false", "--pidfile=", "-l", "info", "--validate"));
         assertThat(arguments.validate()).isTrue();
         assertThat(arguments.flags().entrySet().stream()
                         .map(entry -> entry.getKey().key + " "
-                                + entry.getValue().stream().map(Setting::text).toList()))
+                                + entry.getValue().stream()
+                                        .map(RawSetting::text)
+                                        .toList()))
                 .containsExactly(
                         "hosts [unix:///a, unix:///b, -c]",
                         "tls [false]",
                         "pidfile []",
                         "debug [true]",
                         "log-level [info]");
-        assertThat(Arguments.parse(List.of("--help", "--unknown")).help()).isTrue();
+        assertThat(DaemonArguments.parse(List.of("--help", "--unknown")).help()).isTrue();
     }
 
     @ParameterizedTest
@@ -913,20 +920,20 @@ class ConfigurationTest {
         "--, 'unexpected argument \"--\": skepd accepts only flags'",
         "serve, 'unexpected argument \"serve\": skepd accepts only flags'",
     })
-    void aMistakeInTheFlagsIsNamed(String word, String message) {
-        assertThatThrownBy(() -> Arguments.parse(List.of(word))).hasMessage(message);
+    void reportsInvalidFlags(String word, String message) {
+        assertThatThrownBy(() -> DaemonArguments.parse(List.of(word))).hasMessage(message);
     }
 
     @Test
     void theHelpNamesEveryFlag() {
-        assertThat(Arguments.usage())
-                .contains(Arrays.stream(Key.values()).map(key -> key.flag).toList())
+        assertThat(DaemonArguments.usage())
+                .contains(Arrays.stream(ConfigKey.values()).map(key -> key.flag).toList())
                 .contains("--config-file", "--validate", "--version");
     }
 
     @Test
     void helpShowsDefaults() {
-        assertThat(Arguments.usage().replaceAll("\\s+", " "))
+        assertThat(DaemonArguments.usage().replaceAll("\\s+", " "))
                 .contains("--data-root DIR root directory of persistent state (default: /var/lib/skep)")
                 .contains("--ipv6 enable IPv6 on the default bridge --label");
     }
@@ -938,14 +945,15 @@ class ConfigurationTest {
                 .build();
     }
 
-    private Surroundings windows() {
-        return new Surroundings(Map.of("ProgramData", folder.toString()), true, folder, false);
+    private HostEnvironment windows() {
+        return new HostEnvironment(Map.of("ProgramData", folder.toString()), true, folder, false);
     }
 
     private static String sources(LoadedConfiguration loaded, String key) {
         return loaded.values().stream()
                 .filter(value -> value.key().equals(key))
-                .map(value -> value.sources().stream().map(Source::toString).collect(Collectors.joining(", ")))
+                .map(value ->
+                        value.sources().stream().map(SettingSource::toString).collect(Collectors.joining(", ")))
                 .collect(Collectors.joining("; "));
     }
 
@@ -957,7 +965,7 @@ class ConfigurationTest {
         return load(json, LINUX, flags);
     }
 
-    private LoadedConfiguration load(String json, Surroundings surroundings, String... flags) {
+    private LoadedConfiguration load(String json, HostEnvironment surroundings, String... flags) {
         try {
             Files.writeString(file(), json);
         } catch (IOException e) {
@@ -965,6 +973,6 @@ class ConfigurationTest {
         }
         List<String> arguments = new java.util.ArrayList<>(List.of(flags));
         arguments.add("--config-file=" + file());
-        return LoadedConfiguration.load(Arguments.parse(arguments), surroundings);
+        return LoadedConfiguration.load(DaemonArguments.parse(arguments), surroundings);
     }
 }

@@ -3,7 +3,7 @@ package io.skep.daemon.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.daemon.node.SwarmAddresses.Interface;
-import io.skep.daemon.node.SwarmFolder.Setup;
+import io.skep.daemon.node.SwarmDirectory.Setup;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;

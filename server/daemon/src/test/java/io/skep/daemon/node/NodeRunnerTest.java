@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.ApiException;
-import io.skep.api.SwarmNode.InitRequest;
-import io.skep.api.SwarmNode.LocalState;
-import io.skep.api.SwarmNode.Status;
-import io.skep.certs.RootCertificateAuthority;
-import io.skep.certs.UnlockKey;
+import io.skep.api.backend.SwarmNode.InitRequest;
+import io.skep.api.backend.SwarmNode.LocalState;
+import io.skep.api.backend.SwarmNode.Status;
+import io.skep.api.http.ApiException;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.certs.swarm.UnlockKey;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.Manager;
 import io.skep.wire.ClusterSpec;
@@ -49,11 +49,11 @@ class NodeRunnerTest {
     @TempDir
     Path root;
 
-    private Hosts hosts;
+    private TestNodes hosts;
 
     @BeforeEach
     void prepare() throws IOException {
-        hosts = new Hosts(root);
+        hosts = new TestNodes(root);
     }
 
     @AfterEach
@@ -62,7 +62,7 @@ class NodeRunnerTest {
     }
 
     @Test
-    void anInactiveNodeSaysSo() {
+    void reportsInactiveState() {
         NodeRunner node = hosts.start(1);
         assertThat(node.status().state()).isEqualTo(LocalState.INACTIVE);
         assertThat(node.cluster()).isNull();
@@ -92,7 +92,7 @@ class NodeRunnerTest {
     }
 
     @Test
-    void aTakenPortLeavesNothingBehind() {
+    void initCleansUpWhenPortIsInUse() {
         hosts.start(1);
         hosts.init(1, false);
         NodeRunner second = hosts.start(2);
@@ -110,7 +110,7 @@ class NodeRunnerTest {
                 .isInstanceOf(ApiException.class)
                 .hasMessageStartingWith("manager stopped: ");
         assertThat(second.status().state()).isEqualTo(LocalState.INACTIVE);
-        assertThat(hosts.swarmFolder(2)).doesNotExist();
+        assertThat(hosts.swarmDirectory(2)).doesNotExist();
     }
 
     @Test
@@ -123,23 +123,23 @@ class NodeRunnerTest {
                 .returns(LocalState.ACTIVE, Status::state)
                 .returns(false, Status::controlAvailable);
         assertThat(hosts.node(4).cluster()).isNull();
-        Hosts.await(
+        TestNodes.await(
                 "all nodes are ready",
                 () -> hosts.tryRead(2).nodes().values().stream()
                                 .filter(node -> node.getStatus().getState() == NodeStatus.State.READY)
                                 .count()
                         == 4);
-        Hosts.await(
+        TestNodes.await(
                 "the worker knows all managers",
                 () -> hosts.node(4).status().remoteManagers().size() == 3);
         assertThat(hosts.nodeObject(1, 4).getRole()).isEqualTo(NodeRole.WORKER);
         hosts.node(4).leave(false);
         assertThat(hosts.node(4).status().state()).isEqualTo(LocalState.INACTIVE);
-        assertThat(hosts.swarmFolder(4)).doesNotExist();
+        assertThat(hosts.swarmDirectory(4)).doesNotExist();
     }
 
     @Test
-    void everythingIsThereAfterAllNodesRestart() throws Exception {
+    void stateSurvivesRestartOfAllNodes() throws Exception {
         hosts.formManagers(3);
         createConfig(2, "kept");
         String id = hosts.node(2).status().nodeId();
@@ -149,42 +149,43 @@ class NodeRunnerTest {
         for (int host = 1; host <= 3; host++) {
             hosts.start(host);
         }
-        Hosts.await("a leader", () -> hosts.tryRead(3).version() > 0);
+        TestNodes.await("a leader", () -> hosts.tryRead(3).version() > 0);
         assertThat(hosts.node(2).status().nodeId()).isEqualTo(id);
         assertThat(configExists(1, "kept")).isTrue();
         createConfig(3, "new");
-        Hosts.await(
+        TestNodes.await(
                 "all are ready again",
                 () -> hosts.tryRead(2).nodes().values().stream()
                         .allMatch(node -> node.getStatus().getState() == NodeStatus.State.READY));
     }
 
     @Test
-    void aManagerWithoutTheOthersGoesByTheRulesThatItHeardAndNotByAnOlderSnapshot() throws Exception {
+    void isolatedManagerUsesStoredAccessRulesOverOlderSnapshot() throws Exception {
         hosts.formManagers(2);
         String large = "x".repeat(1_000_000);
         for (int i = 0; i < 10; i++) {
             createConfig(1, "large" + i, large);
         }
-        Hosts.await("host 2 has a snapshot", () -> hasSnapshot(2));
+        TestNodes.await("host 2 has a snapshot", () -> hasSnapshot(2));
         hosts.execute(
                 1,
                 Command.newBuilder().setUpdateAccess(UpdateAccess.newBuilder().setEnabled(true)));
-        Hosts.await("host 2 heard of the rules", () -> hosts.node(2).access().getEnabled());
+        TestNodes.await(
+                "host 2 heard of the rules", () -> hosts.node(2).access().getEnabled());
         hosts.stop(2);
         hosts.stop(1);
 
         NodeRunner alone = hosts.start(2);
 
-        assertThat(alone.awaitCluster(Hosts.SOON)).isNotNull();
-        assertThat(hosts.cluster(2).local().cluster())
+        assertThat(alone.awaitCluster(TestNodes.SOON)).isNotNull();
+        assertThat(hosts.cluster(2).localState().cluster())
                 .isNotNull()
                 .returns(false, each -> each.getAccess().getEnabled());
         assertThat(alone.access().getEnabled()).isTrue();
     }
 
     private boolean hasSnapshot(int host) {
-        try (Stream<Path> files = Files.list(hosts.swarmFolder(host).resolve("raft"))) {
+        try (Stream<Path> files = Files.list(hosts.swarmDirectory(host).resolve("raft"))) {
             return files.anyMatch(file -> file.getFileName().toString().matches("snapshot-\\d+"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -192,7 +193,7 @@ class NodeRunnerTest {
     }
 
     @Test
-    void whoAsksWaitsForTheManagerToStart() throws Exception {
+    void callerWaitsForManagerStart() throws Exception {
         hosts.start(1);
         hosts.init(1, false);
         hosts.stop(1);
@@ -203,20 +204,20 @@ class NodeRunnerTest {
             assertThat(node.cluster()).isNull();
             assertThat(taken.isBound()).isTrue();
             assertThat(node.awaitCluster(Duration.ofMillis(1))).isNull();
-            asked = new FutureTask<>(() -> node.awaitCluster(Hosts.SOON));
+            asked = new FutureTask<>(() -> node.awaitCluster(TestNodes.SOON));
             Thread.ofVirtual().start(asked);
         }
         assertThat(asked.get()).isNotNull().isEqualTo(node.cluster());
         hosts.stop(1);
-        assertThat(node.awaitCluster(Hosts.SOON)).isNull();
+        assertThat(node.awaitCluster(TestNodes.SOON)).isNull();
     }
 
     @Test
-    void nobodyWaitsForAManagerWhoseLogIsDamaged() throws Exception {
+    void callerDoesNotWaitWhenRaftLogIsCorrupt() throws Exception {
         hosts.start(1);
         hosts.init(1, false);
         hosts.stop(1);
-        Path log = hosts.swarmFolder(1).resolve("raft/log-000000000001");
+        Path log = hosts.swarmDirectory(1).resolve("raft/log-000000000001");
         byte[] bytes = Files.readAllBytes(log);
         bytes[0] ^= 1;
         Files.write(log, bytes);
@@ -227,7 +228,7 @@ class NodeRunnerTest {
     }
 
     @Test
-    void theOthersGoOnWithoutTheLeader() throws Exception {
+    void clusterSurvivesLeaderLoss() throws Exception {
         hosts.formManagers(3);
         int leader = hosts.leader(1);
         int other = leader == 1 ? 2 : 1;
@@ -235,12 +236,12 @@ class NodeRunnerTest {
         hosts.stop(leader);
         createConfig(other, "written");
         assertThat(configExists(other, "written")).isTrue();
-        Hosts.await("the lost manager is down", () -> {
+        TestNodes.await("the lost manager is down", () -> {
             Node lost = hosts.tryRead(other).nodes().get(id);
             return lost != null && lost.getStatus().getState() == NodeStatus.State.DOWN;
         });
         hosts.start(leader);
-        Hosts.await("the lost manager is back", () -> {
+        TestNodes.await("the lost manager is back", () -> {
             Node lost = hosts.tryRead(leader).nodes().get(id);
             return lost != null && lost.getStatus().getState() == NodeStatus.State.READY;
         });
@@ -254,20 +255,22 @@ class NodeRunnerTest {
         hosts.start(2);
         hosts.join(2, 1, hosts.tokens(1).getWorker());
         hosts.setRole(1, 2, NodeRole.MANAGER);
-        Hosts.await("host 2 is a manager", () -> hosts.node(2).status().controlAvailable());
+        TestNodes.await("host 2 is a manager", () -> hosts.node(2).status().controlAvailable());
         assertThat(hosts.voters(1)).isEqualTo(2);
         createConfig(2, "by-the-new-manager");
         hosts.setRole(2, 2, NodeRole.WORKER);
-        Hosts.await("host 2 is a worker", () -> hosts.node(2).cluster() == null);
-        Hosts.await("its log is gone", () -> !Files.exists(hosts.swarmFolder(2).resolve("raft")));
+        TestNodes.await("host 2 is a worker", () -> hosts.node(2).cluster() == null);
+        TestNodes.await(
+                "its log is gone", () -> !Files.exists(hosts.swarmDirectory(2).resolve("raft")));
         assertThat(hosts.voters(1)).isEqualTo(1);
         assertThat(configExists(1, "by-the-new-manager")).isTrue();
         hosts.setRole(1, 2, NodeRole.MANAGER);
-        Hosts.await("host 2 is a manager again", () -> hosts.node(2).status().controlAvailable());
+        TestNodes.await(
+                "host 2 is a manager again", () -> hosts.node(2).status().controlAvailable());
     }
 
     @Test
-    void aLeavingManagerIsTakenOutOfTheQuorum() throws Exception {
+    void leavingManagerIsRemovedFromRaft() throws Exception {
         hosts.formManagers(3);
         assertThatThrownBy(() -> hosts.node(2).leave(false))
                 .isInstanceOf(ApiException.class)
@@ -282,7 +285,7 @@ class NodeRunnerTest {
         assertThat(hosts.cluster(other).read().nodes().get(gone))
                 .isNotNull()
                 .returns(NodeStatus.State.DOWN, node -> node.getStatus().getState());
-        Hosts.await("two managers are left", () -> hosts.voters(other) == 2);
+        TestNodes.await("two managers are left", () -> hosts.voters(other) == 2);
         createConfig(other, "afterwards");
         hosts.start(leader);
         hosts.join(leader, other, hosts.tokens(other).getManager());
@@ -290,7 +293,7 @@ class NodeRunnerTest {
     }
 
     @Test
-    void wrongAndRotatedTokensAreRefused() {
+    void rejectsWrongAndRotatedTokens() {
         hosts.start(1);
         hosts.init(1, false);
         String old = hosts.tokens(1).getWorker();
@@ -310,7 +313,7 @@ class NodeRunnerTest {
     }
 
     @Test
-    void aManagerThatIsNotThereIsNamed() {
+    void reportsUnreachableManager() {
         hosts.start(1);
         hosts.init(1, false);
         hosts.start(2);
@@ -367,16 +370,16 @@ class NodeRunnerTest {
         hosts.formManagers(2);
         assertThat(keyFile(2)).doesNotContain("ENCRYPTED");
         hosts.updateCluster(1, true, KeyRotation.getDefaultInstance());
-        Hosts.await("both are locked", () -> encrypted(1) && encrypted(2));
+        TestNodes.await("both are locked", () -> encrypted(1) && encrypted(2));
         String before = unlockKey(1);
         hosts.updateCluster(
                 1, true, KeyRotation.newBuilder().setManagerUnlockKey(true).build());
         assertThat(unlockKey(1)).isNotEqualTo(before);
         String after = unlockKey(1);
-        Hosts.await(
+        TestNodes.await(
                 "the log of host 2 has one key",
                 () -> keyFile(2).contains("raft-dek") && !keyFile(2).contains("raft-dek-previous"));
-        Hosts.await("the old key no longer opens host 2", () -> {
+        TestNodes.await("the old key no longer opens host 2", () -> {
             hosts.stop(2);
             NodeRunner restarted = hosts.start(2);
             try {
@@ -387,9 +390,9 @@ class NodeRunnerTest {
             }
         });
         hosts.node(2).unlock(after);
-        Hosts.await("host 2 is back", () -> hosts.node(2).status().controlAvailable());
+        TestNodes.await("host 2 is back", () -> hosts.node(2).status().controlAvailable());
         hosts.updateCluster(2, false, KeyRotation.getDefaultInstance());
-        Hosts.await("both are unlocked", () -> !encrypted(1) && !encrypted(2));
+        TestNodes.await("both are unlocked", () -> !encrypted(1) && !encrypted(2));
     }
 
     @Test
@@ -411,10 +414,10 @@ class NodeRunnerTest {
 
         NodeRunner removed = hosts.start(1);
 
-        Hosts.await(
+        TestNodes.await(
                 "host 1 knows that it was removed",
                 () -> removed.status().error().startsWith("this node was removed from the swarm"));
-        Hosts.await("its manager has ended", () -> removed.cluster() == null);
+        TestNodes.await("its manager has ended", () -> removed.cluster() == null);
         removed.leave(true);
         hosts.join(1, 3, hosts.tokens(3).getWorker());
     }
@@ -428,7 +431,7 @@ class NodeRunnerTest {
     }
 
     @Test
-    void allNodesFollowToAnotherRoot() throws Exception {
+    void allNodesFollowRootRotation() throws Exception {
         hosts.formManagers(2);
         hosts.start(3);
         hosts.join(3, 1, hosts.tokens(1).getWorker());
@@ -436,12 +439,12 @@ class NodeRunnerTest {
 
         hosts.setRoot(1, next);
 
-        Hosts.await(
+        TestNodes.await(
                 "the new root is the only one",
                 () -> hosts.clusterObject(2).getRootCa().getCaCert().equals(next.certificatePem()));
         for (int host = 1; host <= 3; host++) {
             int each = host;
-            Hosts.await(
+            TestNodes.await(
                     "host " + host + " trusts the new root",
                     () -> hosts.trustRoot(each).equals(next.trustRoot()));
         }
@@ -451,20 +454,20 @@ class NodeRunnerTest {
     }
 
     @Test
-    void theOnlyManagerAndItsWorkerGoOnAfterTheirCertificatesExpired() throws Exception {
+    void singleManagerAndWorkerRecoverFromExpiredCertificates() throws Exception {
         hosts.start(1);
         hosts.init(1, false);
         hosts.start(2);
         hosts.join(2, 1, hosts.tokens(1).getWorker());
         restartExpired(1, 2);
-        Hosts.await("both have new certificates", () -> isRenewed(1, 1) && isRenewed(1, 2));
+        TestNodes.await("both have new certificates", () -> isRenewed(1, 1) && isRenewed(1, 2));
     }
 
     @Test
-    void allManagersGoOnAfterTheirCertificatesExpired() throws Exception {
+    void allManagersRecoverFromExpiredCertificates() throws Exception {
         hosts.formManagers(3);
         restartExpired(1, 2, 3);
-        Hosts.await("all have new certificates", () -> isRenewed(2, 1) && isRenewed(2, 2) && isRenewed(2, 3));
+        TestNodes.await("all have new certificates", () -> isRenewed(2, 1) && isRenewed(2, 2) && isRenewed(2, 3));
     }
 
     private void restartExpired(int... sleepers) throws Exception {
@@ -501,12 +504,14 @@ class NodeRunnerTest {
             moveListener(host);
             hosts.start(host, hosts.address(host + 10), hints);
             if (host == 1) {
-                assertThat(((Manager) hosts.cluster(1)).isolationAfterMove().orElseThrow())
+                assertThat(((Manager) hosts.cluster(1))
+                                .isolationAfterAddressChange()
+                                .orElseThrow())
                         .contains("from " + hosts.address(1) + " to " + hints[0], hosts.address(2), hosts.address(3));
             }
         }
-        Hosts.await("a leader", () -> configExists(2, "before"));
-        Hosts.await(
+        TestNodes.await("a leader", () -> configExists(2, "before"));
+        TestNodes.await(
                 "the new addresses are known",
                 () -> hosts.cluster(1).members().stream()
                         .allMatch(member -> Arrays.asList(hints).contains(member.address())));
@@ -514,7 +519,7 @@ class NodeRunnerTest {
 
     /** The machine has another address now: what was listened on is gone. */
     private void moveListener(int host) throws IOException {
-        Path file = hosts.swarmFolder(host).resolve("skep-state.json");
+        Path file = hosts.swarmDirectory(host).resolve("skep-state.json");
         Files.writeString(
                 file,
                 Files.readString(file)
@@ -553,7 +558,7 @@ class NodeRunnerTest {
 
     private String keyFile(int host) {
         try {
-            return Files.readString(hosts.swarmFolder(host).resolve("certificates/swarm-node.key"));
+            return Files.readString(hosts.swarmDirectory(host).resolve("certificates/swarm-node.key"));
         } catch (IOException e) {
             return "";
         }

@@ -3,7 +3,7 @@ package io.skep.daemon.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.api.ApiException;
+import io.skep.api.http.ApiException;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
 import io.skep.daemon.node.SwarmAddresses.Interface;
 import java.net.InetAddress;
@@ -39,7 +39,7 @@ class SwarmAddressesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"foo", "eth9:2377", "example.com", "0.0.0.0:foo", "0.0.0.0:70000"})
-    void aNameIsNotLookedUp(String said) {
+    void doesNotResolveHostNames(String said) {
         assertThatThrownBy(() -> ONE.listen(said))
                 .isInstanceOfSatisfying(
                         ApiException.class,
@@ -53,7 +53,7 @@ class SwarmAddressesTest {
     }
 
     @Test
-    void whatTheUserSaysComesBeforeTheConfiguration() {
+    void requestOverridesConfiguredDefault() {
         HostPort listen = ONE.listen("0.0.0.0");
         assertThat(ONE.advertise("192.0.2.1:99", "192.0.2.2", listen)).hasToString("192.0.2.1:99");
         assertThat(ONE.advertise("", "192.0.2.2", listen)).hasToString("192.0.2.2:2377");
@@ -62,7 +62,7 @@ class SwarmAddressesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"foo", "eth9", "0.0.0.0", "docker.example.com:2377"})
-    void refusesWhatNobodyCouldReach(String said) {
+    void rejectsUnreachableAdvertiseAddress(String said) {
         assertThatThrownBy(() -> ONE.advertise(said, "", ONE.listen("0.0.0.0")))
                 .isInstanceOf(ApiException.class)
                 .hasMessage("advertise address must be a non-zero IP address or network interface (with optional port"
@@ -70,7 +70,7 @@ class SwarmAddressesTest {
     }
 
     @Test
-    void severalAddressesOfAnInterfaceAreTheUsersChoice() {
+    void rejectsAmbiguousInterfaceAddresses() {
         SwarmAddresses two = new SwarmAddresses(List.of(nic("eth0", "10.81.0.2", "10.81.9.2")));
         assertThatThrownBy(() -> two.advertise("", "", two.listen("0.0.0.0")))
                 .hasMessage("could not choose an IP address to advertise since this system has multiple addresses on"
@@ -78,7 +78,7 @@ class SwarmAddressesTest {
     }
 
     @Test
-    void severalInterfacesAreTheUsersChoice() {
+    void rejectsAmbiguousInterfaces() {
         SwarmAddresses two = new SwarmAddresses(List.of(nic("eth0", "10.81.0.2"), nic("eth1", "10.82.9.2")));
         assertThatThrownBy(() -> two.advertise("", "", two.listen("0.0.0.0")))
                 .hasMessage("could not choose an IP address to advertise since this system has multiple addresses on"
@@ -102,7 +102,7 @@ class SwarmAddressesTest {
         "fd00::1, '[fd00::1]:2377'",
         "'[fd00::1]:99', '[fd00::1]:99'"
     })
-    void aManagerWithoutPortServesOnTheUsualOne(String said, String meant) {
+    void addsDefaultManagerPort(String said, String meant) {
         assertThat(SwarmAddresses.withPort(said)).isEqualTo(meant);
     }
 

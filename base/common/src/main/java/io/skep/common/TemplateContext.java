@@ -1,0 +1,60 @@
+package io.skep.common;
+
+import java.util.Map;
+
+/**
+ * The values available to templates in a task spec, such as {@code {{.Node.Hostname}}}.
+ *
+ * @param serviceLabels the labels of the service, not of its containers
+ * @param slot the replica number, or the node ID for a task of a global service
+ */
+public record TemplateContext(
+        String serviceId,
+        String serviceName,
+        Map<String, String> serviceLabels,
+        String nodeId,
+        String nodeHostname,
+        String nodeArchitecture,
+        String nodeOs,
+        String taskId,
+        String taskName,
+        String slot) {
+    public TemplateContext {
+        serviceLabels = Map.copyOf(serviceLabels);
+    }
+
+    /**
+     * Returns a text with its placeholders filled in.
+     *
+     * @param what names the text in failures
+     * @param calls functions that the text may call besides the common ones
+     * @throws EngineException when it has a placeholder that cannot be filled in: NOT_IMPLEMENTED when only this engine
+     *     cannot, INVALID when none could
+     */
+    public String expand(String what, String text, Map<String, Template.TemplateFunction> calls) {
+        if (!text.contains("{{")) {
+            return text;
+        }
+        try {
+            return Template.expand(text, data(), calls);
+        } catch (EngineException e) {
+            throw new EngineException(e.kind(), "expanding " + what + " failed: " + e.text());
+        }
+    }
+
+    private Map<String, Object> data() {
+        return Map.of(
+                "Service",
+                Map.of("ID", serviceId, "Name", serviceName, "Labels", serviceLabels),
+                "Node",
+                Map.of(
+                        "ID",
+                        nodeId,
+                        "Hostname",
+                        nodeHostname,
+                        "Platform",
+                        Map.of("Architecture", nodeArchitecture, "OS", nodeOs)),
+                "Task",
+                Map.of("ID", taskId, "Name", taskName, "Slot", slot));
+    }
+}

@@ -1,0 +1,76 @@
+package io.skep.cli.doctor;
+
+import io.skep.cli.JsonFields;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.common.NodeCondition;
+import io.skep.daemon.config.ListenHost;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Turns the node conditions that the local daemon reports into {@code skep doctor} findings. */
+public final class ConditionFindings {
+    private static final String SUBJECT = "conditions";
+    private static final String UNIX = "unix://";
+    private static final int TIMEOUT_SECONDS = 10;
+
+    private ConditionFindings() {}
+
+    /**
+     * Returns the Unix sockets on this host that a Skep daemon may listen on.
+     *
+     * @param dockerHost the value of {@code DOCKER_HOST}
+     */
+    static List<String> sockets(List<ListenHost> configured, @Nullable String dockerHost) {
+        List<String> hosts = new ArrayList<>();
+        hosts.add(String.valueOf(dockerHost));
+        configured.forEach(host -> hosts.add(host.toString()));
+        hosts.addAll(List.of(UNIX + "/run/skep.sock", UNIX + "/run/docker.sock"));
+        return hosts.stream()
+                .filter(host -> host.startsWith(UNIX) && Files.exists(Path.of(host.substring(UNIX.length()))))
+                .distinct()
+                .toList();
+    }
+
+    /** Queries the first of the sockets that a Skep daemon listens on. Returns nothing if there is none. */
+    public static List<DoctorFinding> of(List<ListenHost> configured, @Nullable String dockerHost) {
+        List<String> hosts = sockets(configured, dockerHost);
+        return CompletableFuture.supplyAsync(() -> query(hosts), Thread::startVirtualThread)
+                .completeOnTimeout(
+                        List.of(DoctorFinding.warn(
+                                SUBJECT,
+                                "the daemon did not respond within " + TIMEOUT_SECONDS + " s",
+                                "see journalctl -u skepd")),
+                        TIMEOUT_SECONDS,
+                        TimeUnit.SECONDS)
+                .join();
+    }
+
+    private static List<DoctorFinding> query(List<String> hosts) {
+        for (String host : hosts) {
+            try {
+                return findings(new DaemonClient(host).get("/skep/conditions"));
+            } catch (IOException _) {
+                // A stale socket, a Docker Engine, or a socket that this user may not open.
+            }
+        }
+        return List.of();
+    }
+
+    private static List<DoctorFinding> findings(Map<?, ?> response) {
+        List<DoctorFinding> findings = new ArrayList<>();
+        for (Map<?, ?> condition : JsonFields.objects(response, "Conditions")) {
+            String node = condition.get("Node") instanceof String name ? "node " + name + ": " : "";
+            String text =
+                    NodeCondition.text(JsonFields.text(condition, "Message"), String.valueOf(condition.get("Fix")));
+            findings.add(DoctorFinding.warn(JsonFields.text(condition, "Type").replace('_', ' '), node + text, ""));
+        }
+        return findings.isEmpty() ? List.of(DoctorFinding.ok(SUBJECT, "no node conditions reported")) : findings;
+    }
+}

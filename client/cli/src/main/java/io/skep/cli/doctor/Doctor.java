@@ -1,0 +1,361 @@
+package io.skep.cli.doctor;
+
+import io.skep.certs.CredentialException;
+import io.skep.certs.api.ExpiryWarnings;
+import io.skep.certs.tls.TlsMaterial;
+import io.skep.cli.doctor.KernelFeatures.Feature;
+import io.skep.daemon.config.Configuration;
+import io.skep.daemon.config.Configuration.TlsMode;
+import io.skep.daemon.config.ListenHost;
+import io.skep.linux.KernelVersion;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Checks that a host meets Skep's requirements. Read-only; needs no running daemon. */
+public final class Doctor {
+    private static final List<Feature> REQUIRED = List.of(
+            new Feature("overlay", "CONFIG_OVERLAY_FS"),
+            new Feature("bridge", "CONFIG_BRIDGE"),
+            new Feature("veth", "CONFIG_VETH"),
+            new Feature("vxlan", "CONFIG_VXLAN"),
+            new Feature("nf_tables", "CONFIG_NF_TABLES"));
+    /** The nftables expressions of published ports, virtual IPs and the routing mesh. */
+    private static final List<Feature> NFTABLES = List.of(
+            new Feature("nf_conntrack_netlink", "CONFIG_NF_CT_NETLINK"),
+            new Feature("nft_chain_nat", "CONFIG_NFT_NAT"),
+            new Feature("nft_ct", "CONFIG_NFT_CT"),
+            new Feature("nft_fib_inet", "CONFIG_NFT_FIB_INET"),
+            new Feature("nft_masq", "CONFIG_NFT_MASQ"),
+            new Feature("nft_nat", "CONFIG_NFT_NAT"),
+            new Feature("nft_numgen", "CONFIG_NFT_NUMGEN"),
+            new Feature("nft_reject_inet", "CONFIG_NFT_REJECT_INET"));
+
+    private static final List<Feature> ENCRYPTION = List.of(new Feature("esp4", "CONFIG_INET_ESP"));
+    private static final int DEFAULT_MTU = 1500;
+    private static final long DISK_REQUIRED_BYTES = 256L << 20;
+    private static final long DISK_RECOMMENDED_BYTES = 2L << 30;
+    private static final String KERNEL = "kernel";
+    private static final long LOW_MEMORY_BYTES = 1L << 30;
+    private static final String MEMORY = "memory";
+    private static final String CERTIFICATES = "certificates";
+
+    private final Path root;
+    private final Configuration configuration;
+    private final Predicate<String> isInstalled;
+
+    /**
+     * Makes a doctor for one machine.
+     *
+     * @param root {@code /}, but for tests
+     * @param isInstalled whether there is a program of a name or path
+     */
+    public Doctor(Path root, Configuration configuration, Predicate<String> isInstalled) {
+        this.root = root;
+        this.configuration = configuration;
+        this.isInstalled = isInstalled;
+    }
+
+    /** Checks the kernel features that containers need. */
+    public List<DoctorFinding> kernel() {
+        KernelFeatures kernel = new KernelFeatures(root);
+        Optional<String> tooOld = KernelVersion.problem(kernel.release());
+        if (tooOld.isPresent()) {
+            return List.of(DoctorFinding.fail(KERNEL, tooOld.get(), KernelVersion.UPGRADE));
+        }
+        List<Feature> required =
+                Stream.concat(REQUIRED.stream(), NFTABLES.stream()).toList();
+        List<Feature> missing = kernel.missing(required);
+        if (!missing.isEmpty() && kernel.isReplaced()) {
+            return List.of(DoctorFinding.fail(
+                    KERNEL,
+                    "the modules of the running kernel " + kernel.release() + " are no longer installed",
+                    "reboot the host"));
+        }
+        if (!kernel.isKnown()) {
+            return List.of(DoctorFinding.warn(
+                    KERNEL,
+                    "failed to determine the features of kernel " + kernel.release(),
+                    "check that it has " + names(required)));
+        }
+        if (!missing.isEmpty()) {
+            return List.of(DoctorFinding.fail(
+                    KERNEL,
+                    kernel.release() + " is missing " + names(missing),
+                    "install the extra modules package (Ubuntu on a Raspberry Pi: linux-modules-extra-raspi),"
+                            + " or a kernel that has them"));
+        }
+        DoctorFinding good =
+                DoctorFinding.ok(KERNEL, kernel.release() + " has " + names(REQUIRED) + " and its NAT modules");
+        return kernel.missing(ENCRYPTION).isEmpty()
+                ? List.of(good, DoctorFinding.ok("encryption", "the kernel supports IPsec ESP"))
+                : List.of(
+                        good,
+                        DoctorFinding.warn(
+                                "encryption",
+                                "the kernel does not support IPsec ESP,"
+                                        + " so tasks on encrypted networks run on other nodes",
+                                "install the esp4 and gcm modules to run them here"));
+    }
+
+    private static String names(List<Feature> features) {
+        return features.stream().map(Feature::module).collect(Collectors.joining(", "));
+    }
+
+    /** Suggests memory savings for a host with 1 GiB or less. */
+    public List<DoctorFinding> lowMemory(long memoryBytes) {
+        if (memoryBytes > LOW_MEMORY_BYTES) {
+            return List.of();
+        }
+        List<String> savings = new ArrayList<>();
+        if (configuration.engine().enabled()) {
+            savings.add("on a manager that runs no tasks, \"engine\": \"none\" saves the 36 MiB of containerd");
+        }
+        savings.add("a worker needs 10 MiB less than a manager");
+        if (isInstalled.test("dockerd")) {
+            savings.add("a Docker Engine on the same host uses 110 MiB:"
+                    + " systemctl disable --now docker.socket docker.service");
+        }
+        return List.of(DoctorFinding.warn(
+                "low memory",
+                "skepd needs about 70 of this host's " + (memoryBytes >> 20) + " MiB",
+                String.join("; ", savings)));
+    }
+
+    /** Whether the memory of containers is counted and limited; Raspberry Pi OS does not unless it is told to. */
+    public DoctorFinding memory() {
+        Path groups = root.resolve("sys/fs/cgroup");
+        Path second = groups.resolve("cgroup.controllers");
+        boolean isSecond = Files.exists(second);
+        boolean counted = isSecond
+                ? List.of(KernelFeatures.readOrEmpty(second).strip().split(" ")).contains(MEMORY)
+                : Files.exists(groups.resolve(MEMORY));
+        if (counted) {
+            return DoctorFinding.ok(
+                    MEMORY, "container memory limits are enforced (cgroup v" + (isSecond ? "2" : "1") + ")");
+        }
+        if (!isSecond && !Files.exists(groups.resolve("cpu"))) {
+            return DoctorFinding.fail(
+                    MEMORY,
+                    "no cgroup file system is mounted at " + groups,
+                    "run mount -t cgroup2 none /sys/fs/cgroup");
+        }
+        String place = Stream.of("boot/firmware/cmdline.txt", "boot/cmdline.txt")
+                .map(root::resolve)
+                .filter(Files::exists)
+                .findFirst()
+                .map(file -> "to the single line in " + file)
+                .orElse("to the kernel command line");
+        return DoctorFinding.warn(
+                MEMORY,
+                "the memory cgroup is disabled, so container memory limits are not enforced",
+                "add cgroup_enable=memory cgroup_memory=1 " + place + " and reboot");
+    }
+
+    /** Checks the binaries that the engine runs. */
+    public List<DoctorFinding> binaries() {
+        List<DoctorFinding> findings = new ArrayList<>();
+        Configuration.Engine engine = configuration.engine();
+        if (!engine.containerd().isEmpty()) {
+            String socket = engine.containerd().replaceFirst("^unix://", "");
+            findings.add(
+                    Files.exists(Path.of(socket))
+                            ? DoctorFinding.ok("containerd", "socket " + socket)
+                            : DoctorFinding.fail(
+                                    "containerd",
+                                    "socket " + socket + " not found",
+                                    "start containerd, or remove \"containerd\" from the configuration"));
+        } else {
+            findings.add(binary("containerd", List.of("containerd"), "containerd"));
+        }
+        String normal = engine.defaultRuntime();
+        findings.add(binary(
+                "runtime",
+                normal.isEmpty()
+                        ? List.of("crun", "runc")
+                        : List.of(engine.runtimes().getOrDefault(normal, normal).split(" ", 2)[0]),
+                "crun"));
+        findings.add(binary("nftables", List.of("nft"), "nftables"));
+        return findings;
+    }
+
+    /** Whether {@code docker run --init} works. */
+    public static DoctorFinding init(String path) {
+        return path.isEmpty()
+                ? DoctorFinding.warn(
+                        "init", "no init binary is installed, so containers with --init fail", "apt install tini")
+                : DoctorFinding.ok("init", path);
+    }
+
+    /** The distribution's containerd, if it runs beside Skep's own and has no containers. */
+    public List<DoctorFinding> idleContainerd() {
+        Path state = root.resolve("run/containerd");
+        if (!configuration.engine().containerd().isEmpty()
+                || !Files.exists(state.resolve("containerd.sock"))
+                || isInstalled.test("dockerd")) {
+            return List.of();
+        }
+        // One directory per namespace, and in it one per running container.
+        Path tasks = state.resolve("io.containerd.runtime.v2.task");
+        try (Stream<Path> paths = Files.walk(tasks, 2)) {
+            return paths.anyMatch(path -> path.getNameCount() == tasks.getNameCount() + 2)
+                    ? List.of()
+                    : List.of(DoctorFinding.warn(
+                            "containerd",
+                            "the system's containerd runs no containers and uses about 45 MB; Skep starts its own",
+                            "unless something else needs it, run systemctl disable --now containerd"));
+        } catch (IOException | UncheckedIOException _) {
+            // Only root can tell.
+            return List.of();
+        }
+    }
+
+    private DoctorFinding binary(String subject, List<String> names, String debianPackage) {
+        List<String> there = names.stream().filter(isInstalled).toList();
+        return there.isEmpty()
+                ? DoctorFinding.fail(
+                        subject,
+                        String.join(" or ", names) + " is not installed",
+                        "apt install " + debianPackage + ", or set engine to none for a manager that runs no tasks")
+                : DoctorFinding.ok(subject, String.join(", ", there));
+    }
+
+    /** The ports that other nodes and clients call. */
+    public List<DoctorFinding> ports() {
+        Set<String> ports = new LinkedHashSet<>();
+        for (ListenHost host : configuration.hosts()) {
+            if (host instanceof ListenHost.Tcp tcp) {
+                ports.add("tcp/" + tcp.port());
+            }
+        }
+        ports.addAll(List.of("tcp/2377", "tcp/7946", "udp/7946", "udp/4789"));
+        PortOwners owners = new PortOwners(root);
+        List<DoctorFinding> taken = new ArrayList<>();
+        for (String port : ports) {
+            owners.of(port).filter(owner -> !owner.isSkep()).ifPresent(owner -> {
+                // Links of VXLAN share their port; no program has it.
+                if (!owner.name().isEmpty() || !port.equals("udp/4789")) {
+                    taken.add(portInUse(port, owner.name()));
+                }
+            });
+        }
+        return taken.isEmpty()
+                ? List.of(DoctorFinding.ok("ports", String.join(", ", ports) + " are free or used by Skep"))
+                : taken;
+    }
+
+    private static DoctorFinding portInUse(String port, String owner) {
+        if (owner.isEmpty()) {
+            return DoctorFinding.fail("ports", port + " is in use", "run as root to see the process");
+        }
+        return DoctorFinding.fail(
+                "ports",
+                port + " is in use by " + owner,
+                owner.startsWith("dockerd ")
+                        ? "remove that Docker Engine from its swarm (docker swarm leave)"
+                        : "stop that process");
+    }
+
+    /** Checks the MTU of the default route's interface. */
+    public DoctorFinding mtu() {
+        String device = KernelFeatures.readOrEmpty(root.resolve("proc/net/route"))
+                .lines()
+                .map(line -> line.split("\\s+"))
+                .filter(fields -> fields.length > 7 && fields[1].equals("00000000") && fields[7].equals("00000000"))
+                .map(fields -> fields[0])
+                .findFirst()
+                .orElse("");
+        String mtu = device.isEmpty()
+                ? ""
+                : KernelFeatures.readOrEmpty(
+                                root.resolve("sys/class/net").resolve(device).resolve("mtu"))
+                        .strip();
+        if (mtu.isEmpty()) {
+            return DoctorFinding.ok("mtu", "no IPv4 default route to check");
+        }
+        return Integer.parseInt(mtu) >= DEFAULT_MTU
+                ? DoctorFinding.ok("mtu", device + " has MTU " + mtu)
+                : DoctorFinding.warn(
+                        "mtu",
+                        device + " has MTU " + mtu + ", but Docker Engine nodes assume " + DEFAULT_MTU,
+                        "create networks that they use with -o com.docker.network.driver.mtu=" + mtu);
+    }
+
+    /** The certificates of the API. */
+    public List<DoctorFinding> certificates(Instant now) {
+        Configuration.Tls tls = configuration.tls();
+        if (tls.mode() == TlsMode.OFF) {
+            return List.of(DoctorFinding.ok(CERTIFICATES, "TLS is not configured"));
+        }
+        try {
+            TlsMaterial material = TlsMaterial.load(
+                    tls.mode() == TlsMode.MUTUAL ? tls.caCertificates() : null, tls.certificate(), tls.key());
+            var own = material.chain().getFirst();
+            if (now.isBefore(own.getNotBefore().toInstant())) {
+                return List.of(DoctorFinding.fail(
+                        CERTIFICATES,
+                        tls.certificate() + " is not valid before "
+                                + own.getNotBefore().toInstant() + "; the current time is " + now,
+                        "set the clock"));
+            }
+            List<DoctorFinding> findings = new ArrayList<>();
+            boolean expired = now.isAfter(own.getNotAfter().toInstant());
+            for (String warning :
+                    ExpiryWarnings.current(Map.of(tls.certificate().toString(), own), now)) {
+                findings.add(
+                        expired
+                                ? DoctorFinding.fail(CERTIFICATES, warning, "")
+                                : DoctorFinding.warn(CERTIFICATES, warning, ""));
+            }
+            material.roots()
+                    .forEach(authority -> ExpiryWarnings.current(
+                                    Map.of("the CA certificate in " + tls.caCertificates(), authority), now)
+                            .forEach(warning -> findings.add(DoctorFinding.warn(CERTIFICATES, warning, ""))));
+            return findings.isEmpty()
+                    ? List.of(DoctorFinding.ok(
+                            CERTIFICATES, "valid until " + own.getNotAfter().toInstant()))
+                    : findings;
+        } catch (CredentialException e) {
+            return List.of(
+                    e.getCause() instanceof java.nio.file.AccessDeniedException
+                            ? DoctorFinding.warn(
+                                    CERTIFICATES, String.valueOf(e.getMessage()), "run as root to check them")
+                            : DoctorFinding.fail(
+                                    CERTIFICATES,
+                                    String.valueOf(e.getMessage()),
+                                    "create them with skep certs, see docs/certificates.md"));
+        }
+    }
+
+    /** Checks the free disk space for images and cluster state. */
+    public DoctorFinding disk() {
+        Path folder = configuration.dataRoot().toAbsolutePath();
+        while (!Files.exists(folder) && folder.getParent() != null) {
+            folder = folder.getParent();
+        }
+        // Not by its FileStore, which is unknown where another root than the machine's is in use.
+        return disk(folder.toFile().getUsableSpace());
+    }
+
+    DoctorFinding disk(long freeBytes) {
+        String message = "%,d MB free for %s".formatted(freeBytes / 1_000_000, configuration.dataRoot());
+        String fix = "remove unused data with docker system prune, or move data-root to a larger disk";
+        if (freeBytes < DISK_REQUIRED_BYTES) {
+            return DoctorFinding.fail("disk", "only " + message, fix);
+        }
+        return freeBytes < DISK_RECOMMENDED_BYTES
+                ? DoctorFinding.warn("disk", "only " + message, fix)
+                : DoctorFinding.ok("disk", message);
+    }
+}

@@ -1,0 +1,133 @@
+package io.skep.cli.doctor;
+
+import io.skep.cli.JsonFields;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.common.JsonTree;
+import io.skep.daemon.config.ListenHost;
+import io.skep.linux.SearchPath;
+import io.skep.network.kernel.NamespaceCommands;
+import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.probe.FirewallAdvice;
+import io.skep.network.probe.FirewallAdvice.Port;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The firewall checks of {@code skep doctor}. The host's rules are read for the API and the swarm's ports, which needs
+ * no daemon; a running daemon also probes the paths to the other nodes.
+ */
+public final class FirewallFindings {
+    private static final String FIREWALL = "firewall";
+    private static final String PATHS = "data path";
+    private static final String COMMAND = "\n        ";
+    private static final int PROBE_TIMEOUT_SECONDS = 15;
+    private static final Path LEGACY_TABLES = Path.of("/proc/thread-self/net/ip_tables_names");
+    private static final List<Port> SWARM_PORTS =
+            List.of(new Port(2377, "tcp"), new Port(7946, "tcp"), new Port(7946, "udp"), new Port(4789, "udp"));
+
+    private FirewallFindings() {}
+
+    /** @param dockerHost the value of {@code DOCKER_HOST} */
+    public static List<DoctorFinding> of(List<ListenHost> listeners, @Nullable String dockerHost) {
+        List<DoctorFinding> findings = new ArrayList<>(ofRules(NetworkNamespace.ofProcess(), listeners));
+        // A daemon that hangs is reported with its conditions.
+        findings.addAll(CompletableFuture.supplyAsync(
+                        () -> ConditionFindings.sockets(listeners, dockerHost).stream()
+                                .map(FirewallFindings::ofPaths)
+                                .filter(found -> !found.isEmpty())
+                                .findFirst()
+                                .orElse(List.of()),
+                        Thread::startVirtualThread)
+                .completeOnTimeout(List.of(), PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join());
+        return findings;
+    }
+
+    static List<DoctorFinding> ofRules(NetworkNamespace host, List<ListenHost> listeners) {
+        List<InputChain> filters;
+        try {
+            filters = read(host);
+        } catch (IOException e) {
+            return List.of(DoctorFinding.warn(FIREWALL, "failed to read this host's firewall rules", "run as root"));
+        }
+        List<Port> api = new ArrayList<>();
+        for (ListenHost listener : listeners) {
+            if (listener instanceof ListenHost.Tcp tcp && !tcp.isLoopback() && tcp.port() != 0) {
+                api.add(new Port(tcp.port(), "tcp"));
+            }
+        }
+        List<DoctorFinding> findings = new ArrayList<>();
+        addBlocked(findings, filters, api, "remote clients cannot reach the API");
+        addBlocked(findings, filters, SWARM_PORTS, "other swarm nodes cannot reach this one");
+        return findings.isEmpty()
+                ? List.of(DoctorFinding.ok(FIREWALL, "no firewall rule on this host blocks Skep's ports"))
+                : findings;
+    }
+
+    private static void addBlocked(
+            List<DoctorFinding> findings, List<InputChain> filters, List<Port> ports, String effect) {
+        List<Port> blocked = ports.stream()
+                .distinct()
+                .filter(port -> filters.stream().anyMatch(filter -> filter.blocks(port)))
+                .toList();
+        if (!blocked.isEmpty()) {
+            findings.add(DoctorFinding.warn(
+                    FIREWALL,
+                    "this host blocks " + blocked.stream().map(Port::toString).collect(Collectors.joining(", "))
+                            + ", so " + effect,
+                    "with ufw, firewalld or nftables, run" + COMMAND
+                            + String.join(COMMAND, FirewallAdvice.allowPorts(blocked))));
+        }
+    }
+
+    private static List<InputChain> read(NetworkNamespace host) throws IOException {
+        List<InputChain> filters = new ArrayList<>();
+        if (SearchPath.find("nft").isPresent()) {
+            // Warnings about the tables of iptables come with the document.
+            String listing = NamespaceCommands.run(host, "", "nft", "-j", "list", "ruleset")
+                    .replaceAll("# Warning:[^\n]*\n", "");
+            filters.addAll(NftablesParser.parse(JsonTree.read(listing.getBytes(StandardCharsets.UTF_8))));
+        }
+        // iptables-legacy would load its kernel modules and create its tables just to list them.
+        boolean legacy = host.run(() ->
+                Files.exists(LEGACY_TABLES) && Files.readString(LEGACY_TABLES).contains("filter"));
+        for (String program : legacy ? List.of("iptables-nft", "iptables-legacy") : List.of("iptables-nft")) {
+            if (SearchPath.find(program).isPresent()) {
+                try {
+                    filters.add(IptablesParser.parse(NamespaceCommands.run(host, "", program, "-w", "-S")));
+                } catch (IOException e) {
+                    // It cannot list a table "ip filter" that nft has written, which was read above.
+                }
+            }
+        }
+        return filters;
+    }
+
+    private static List<DoctorFinding> ofPaths(String socket) {
+        Map<?, ?> answer;
+        try {
+            answer = new DaemonClient(socket).get("/skep/network/check?scope=paths&wait=3");
+        } catch (IOException e) {
+            // skepd is stopped, has no engine, or this user may not use it.
+            return List.of();
+        }
+        if (!answer.containsKey("Paths")) {
+            return List.of();
+        }
+        List<DoctorFinding> findings = new ArrayList<>();
+        for (Map<?, ?> path : JsonFields.objects(answer, "Paths")) {
+            findings.add(DoctorFinding.fail(
+                    PATHS, JsonFields.text(path, "Message"), String.join(COMMAND, JsonFields.texts(path, "Fix"))));
+        }
+        return findings.isEmpty() ? List.of(DoctorFinding.ok(PATHS, "no path to another node is blocked")) : findings;
+    }
+}

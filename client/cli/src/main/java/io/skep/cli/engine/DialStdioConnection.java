@@ -1,0 +1,45 @@
+package io.skep.cli.engine;
+
+import io.skep.dashboard.EngineConnection;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+
+/** An API connection over the standard input and output of {@code docker system dial-stdio}. */
+final class DialStdioConnection implements EngineConnection {
+    private final Process docker;
+
+    DialStdioConnection(Process docker) {
+        this.docker = docker;
+    }
+
+    @Override
+    public InputStream input() {
+        return docker.getInputStream();
+    }
+
+    @Override
+    public OutputStream output() {
+        return docker.getOutputStream();
+    }
+
+    @Override
+    public boolean isOpen() {
+        return docker.isAlive();
+    }
+
+    @Override
+    public String errorOutput() {
+        try {
+            return new String(docker.getErrorStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    @Override
+    public void close() {
+        docker.destroy();
+    }
+}

@@ -1,0 +1,310 @@
+package io.skep.dashboard;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves one browser connection. {@link #run} handles its requests in order. A separate thread reads the connection, so
+ * that a streaming response is cancelled as soon as the browser disconnects.
+ */
+final class BrowserConnection implements Runnable {
+    static final int BODY_BYTES_MAX = 4 << 20;
+    private static final int IDLE_MILLIS_MAX = 60_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(BrowserConnection.class);
+    private static final List<CharSequence> FROM_ENGINE =
+            List.of(HttpHeaderNames.CONTENT_TYPE, HttpHeaderNames.CONTENT_LENGTH, "Api-Version");
+
+    /** What the page may load: its own files, and nothing that a text could bring with it. */
+    private static final String PAGE_POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+            + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+            + " require-trusted-types-for 'script'; trusted-types 'none'";
+
+    private static final String DATA_POLICY = "default-src 'none'; frame-ancestors 'none'; sandbox";
+
+    private final Socket browser;
+    private final BrowserAuthenticator guard;
+    private final EngineConnectionPool engine;
+    private final BlockingQueue<Optional<FullHttpRequest>> requests = new ArrayBlockingQueue<>(8);
+    private final EmbeddedChannel answers = new EmbeddedChannel(new HttpResponseEncoder());
+    private final TerminalWebSocket frames;
+    private EngineConnectionPool.@Nullable Response current;
+    private boolean gone;
+    private volatile boolean answering;
+
+    BrowserConnection(Socket browser, BrowserAuthenticator guard, EngineConnectionPool engine) {
+        this.browser = browser;
+        this.guard = guard;
+        this.engine = engine;
+        this.frames = new TerminalWebSocket(browser);
+    }
+
+    @Override
+    public void run() {
+        Thread reader = Thread.ofVirtual().name("dashboard-reader").start(this::read);
+        try (browser) {
+            boolean keepAlive = true;
+            while (keepAlive) {
+                Optional<FullHttpRequest> request = requests.take();
+                answering = true;
+                keepAlive = request.isPresent() && handle(request.get()) && HttpUtil.isKeepAlive(request.get());
+                answering = false;
+            }
+            browser.shutdownOutput();
+        } catch (IOException e) {
+            LOG.debug("dashboard: browser connection closed: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            abort();
+            // Unblocks input that waits for a terminal that was never opened.
+            frames.cancel();
+            reader.interrupt();
+        }
+    }
+
+    /** Reads requests, and after one for a WebSocket its messages. */
+    private void read() {
+        EmbeddedChannel decoder =
+                new EmbeddedChannel(new HttpRequestDecoder(), new HttpObjectAggregator(BODY_BYTES_MAX, true));
+        try {
+            byte[] buffer = new byte[1 << 14];
+            boolean http = true;
+            for (int count = receive(buffer); count >= 0; count = receive(buffer)) {
+                if (!http) {
+                    frames.received(buffer, count);
+                    continue;
+                }
+                decoder.writeInbound(Unpooled.copiedBuffer(buffer, 0, count));
+                for (FullHttpRequest request = decoder.readInbound();
+                        request != null;
+                        request = decoder.readInbound()) {
+                    http = http && !request.headers().contains(HttpHeaderNames.UPGRADE);
+                    requests.put(Optional.of(request));
+                }
+                if (decoder.readOutbound() != null) {
+                    // The only thing that it says by itself is that a body is too large.
+                    break;
+                }
+            }
+        } catch (IOException e) {
+            LOG.debug("dashboard: failed to read from browser connection: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            abort();
+            frames.cancel();
+            if (!requests.offer(Optional.empty())) {
+                close();
+            }
+        }
+    }
+
+    /** Reads from the browser; times out only while no response is in progress. */
+    private int receive(byte[] buffer) throws IOException {
+        browser.setSoTimeout(IDLE_MILLIS_MAX);
+        while (true) {
+            try {
+                return browser.getInputStream().read(buffer);
+            } catch (SocketTimeoutException e) {
+                if (!answering) {
+                    return -1;
+                }
+            }
+        }
+    }
+
+    private void close() {
+        try {
+            browser.close();
+        } catch (IOException e) {
+            LOG.debug("dashboard: failed to close browser connection: {}", e.getMessage());
+        }
+    }
+
+    private synchronized void abort() {
+        gone = true;
+        if (current != null) {
+            current.close();
+        }
+    }
+
+    private synchronized void track(EngineConnectionPool.Response answer) {
+        current = answer;
+        if (gone) {
+            answer.close();
+        }
+    }
+
+    /** Answers one request and returns whether the connection goes on. */
+    private boolean handle(FullHttpRequest request) throws IOException {
+        if (request.decoderResult().isFailure()) {
+            send(text(400, ""));
+            return false;
+        }
+        switch (guard.authenticate(request)) {
+            case BrowserAuthenticator.Denied(int status, String text) -> {
+                send(text(status, text));
+                return false;
+            }
+            case BrowserAuthenticator.Session(String folder, String cookie) -> {
+                // No redirect: where the first address was opened by another site, the cookie would not come with it.
+                FullHttpResponse page = text(
+                        200,
+                        "<!doctype html><meta http-equiv=\"refresh\" content=\"0;url=" + folder
+                                + "\"><title>Skep</title>");
+                page.headers()
+                        .set(HttpHeaderNames.CONTENT_TYPE, "text/html; charset=utf-8")
+                        .set(HttpHeaderNames.SET_COOKIE, cookie);
+                send(page);
+            }
+            case BrowserAuthenticator.File(String asked) -> {
+                String name = asked.isEmpty() ? "index.html" : asked;
+                byte[] file = StaticFiles.find(name);
+                send(file == null ? text(404, "") : page(200, StaticFiles.type(name), file));
+            }
+            case BrowserAuthenticator.Api(String uri) -> {
+                return proxy(request, uri);
+            }
+        }
+        return true;
+    }
+
+    private static FullHttpResponse text(int status, String text) {
+        return page(status, "text/plain; charset=utf-8", text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static FullHttpResponse page(int status, String type, byte[] content) {
+        FullHttpResponse response = new DefaultFullHttpResponse(
+                HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), Unpooled.wrappedBuffer(content));
+        response.headers()
+                .set(HttpHeaderNames.CONTENT_TYPE, type)
+                .set(HttpHeaderNames.CONTENT_LENGTH, content.length)
+                .set(HttpHeaderNames.CONTENT_SECURITY_POLICY, PAGE_POLICY);
+        return response;
+    }
+
+    private void send(HttpResponse response) throws IOException {
+        response.headers()
+                .set(HttpHeaderNames.CACHE_CONTROL, "no-store")
+                .set("X-Content-Type-Options", "nosniff")
+                .set("Referrer-Policy", "no-referrer")
+                .set("Cross-Origin-Opener-Policy", "same-origin")
+                .set("Cross-Origin-Resource-Policy", "same-origin");
+        write(response);
+    }
+
+    private void write(Object part) throws IOException {
+        answers.writeOutbound(part);
+        for (ByteBuf bytes = answers.readOutbound(); bytes != null; bytes = answers.readOutbound()) {
+            byte[] content = ByteBufUtil.getBytes(bytes);
+            bytes.release();
+            browser.getOutputStream().write(content);
+        }
+    }
+
+    private boolean proxy(FullHttpRequest request, String uri) throws IOException {
+        boolean socket = request.headers().contains(HttpHeaderNames.UPGRADE);
+        if (socket && !TerminalWebSocket.isTerminalUpgrade(request, uri)) {
+            send(text(400, ""));
+            return false;
+        }
+        FullHttpRequest upstream = socket ? TerminalWebSocket.hijackRequest(uri) : upstreamRequest(request, uri);
+        try (EngineConnectionPool.Response answer = engine.send(upstream)) {
+            track(answer);
+            if (socket) {
+                frames.bridge(request, answer);
+                return false;
+            }
+            if (answer.head().status().code() >= 400) {
+                proxyError(answer);
+                return true;
+            }
+            return proxy(answer);
+        } catch (EngineConnectionPool.UnreachableException e) {
+            send(text(502, String.valueOf(e.getMessage())));
+            return !socket;
+        } finally {
+            upstream.release();
+        }
+    }
+
+    private static FullHttpRequest upstreamRequest(FullHttpRequest request, String uri) {
+        FullHttpRequest upstream = new DefaultFullHttpRequest(
+                HttpVersion.HTTP_1_1, request.method(), uri, request.content().retainedDuplicate());
+        HttpHeaders headers = upstream.headers();
+        headers.set(HttpHeaderNames.HOST, "engine").set(HttpHeaderNames.USER_AGENT, "skep-dashboard");
+        String type = request.headers().get(HttpHeaderNames.CONTENT_TYPE);
+        if (type != null) {
+            headers.set(HttpHeaderNames.CONTENT_TYPE, type);
+        }
+        headers.set(HttpHeaderNames.CONTENT_LENGTH, request.content().readableBytes());
+        return upstream;
+    }
+
+    private void proxyError(EngineConnectionPool.Response answer) throws IOException {
+        FullHttpResponse response = page(
+                answer.head().status().code(),
+                answer.head().headers().get(HttpHeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8"),
+                answer.errorBody().getBytes(StandardCharsets.UTF_8));
+        response.headers().set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DATA_POLICY);
+        send(response);
+    }
+
+    /** Passes an answer on as it comes, and as fast as the browser takes it. */
+    private boolean proxy(EngineConnectionPool.Response answer) throws IOException {
+        HttpResponse head =
+                new DefaultHttpResponse(HttpVersion.HTTP_1_1, answer.head().status());
+        for (CharSequence name : FROM_ENGINE) {
+            String value = answer.head().headers().get(name);
+            if (value != null) {
+                head.headers().set(name, value);
+            }
+        }
+        int status = head.status().code();
+        if (!HttpUtil.isContentLengthSet(head) && status != 204 && status != 304) {
+            head.headers().set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
+        }
+        head.headers().set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DATA_POLICY);
+        send(head);
+        for (Object part = answer.next(); part instanceof HttpContent; part = answer.next()) {
+            boolean last = part instanceof LastHttpContent;
+            write(part);
+            if (last) {
+                return true;
+            }
+        }
+        // It broke off, and so the browser's connection does, from which the page sees that this is not all.
+        return false;
+    }
+}

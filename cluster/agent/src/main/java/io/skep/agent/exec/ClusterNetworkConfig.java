@@ -1,0 +1,47 @@
+package io.skep.agent.exec;
+
+import io.skep.wire.EncryptionKey;
+import io.skep.wire.NetworkAttachment;
+import io.skep.wire.Node;
+import io.skep.wire.Peer;
+import io.skep.wire.SessionMessage;
+import io.skep.wire.WeightedPeer;
+import java.util.List;
+
+/**
+ * The configuration that managers send to a node so that it can join the overlay networks.
+ *
+ * @param attachments the node's own attachments to the ingress network and to each network that its tasks use
+ * @param dataPort the VXLAN UDP port, or 0 for the default
+ * @param keys the gossip and IPsec encryption keys
+ * @param managers the initial gossip peers
+ */
+public record ClusterNetworkConfig(
+        List<NetworkAttachment> attachments, int dataPort, List<EncryptionKey> keys, List<Peer> managers) {
+    public ClusterNetworkConfig {
+        attachments = List.copyOf(attachments);
+        keys = List.copyOf(keys);
+        managers = List.copyOf(managers);
+    }
+
+    /** Extracts the configuration from a session message. */
+    public static ClusterNetworkConfig of(SessionMessage message) {
+        Node node = message.getNode();
+        // Older managers know of the ingress network alone.
+        boolean old = node.getAttachmentsCount() == 0 && node.hasAttachment();
+        return new ClusterNetworkConfig(
+                old ? List.of(node.getAttachment()) : node.getAttachmentsList(),
+                node.getVXLANUDPPort(),
+                message.getNetworkBootstrapKeysList(),
+                message.getManagersList().stream().map(WeightedPeer::getPeer).toList());
+    }
+
+    /** Returns the equivalent partial session message. */
+    public SessionMessage toSessionMessage() {
+        SessionMessage.Builder message = SessionMessage.newBuilder()
+                .setNode(Node.newBuilder().addAllAttachments(attachments).setVXLANUDPPort(dataPort))
+                .addAllNetworkBootstrapKeys(keys);
+        managers.forEach(each -> message.addManagers(WeightedPeer.newBuilder().setPeer(each)));
+        return message.build();
+    }
+}

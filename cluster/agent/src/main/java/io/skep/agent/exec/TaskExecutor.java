@@ -1,0 +1,58 @@
+package io.skep.agent.exec;
+
+import io.skep.agent.transport.ManagerConnector;
+import io.skep.wire.Config;
+import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.PluginDescription;
+import io.skep.wire.Secret;
+import io.skep.wire.Task;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Runs tasks as containers, like SwarmKit's {@code exec.Executor}. Called on the agent's serial executor, so methods
+ * must not block.
+ *
+ * <p>Containers outlive the agent: after a restart, the agent requests the controllers of its tasks again.
+ */
+public interface TaskExecutor {
+    /** Returns the reason, in ASCII, why this node cannot run tasks, or an empty string if it can. */
+    String unavailableReason();
+
+    /** Returns the log, network and volume drivers available to tasks. */
+    List<PluginDescription> drivers();
+
+    /**
+     * Sets this node's addresses and its access to managers; called again when the addresses change. The node joins no
+     * cluster network before the first call.
+     *
+     * @param places attaches standalone containers to swarm networks
+     * @param managers connects to managers for all other requests
+     */
+    void configureNode(NodeAddresses addresses, NetworkAttacher places, ManagerConnector managers);
+
+    /** Replaces the secrets and configs available to the tasks of this node. */
+    void setDependencies(List<Secret> secrets, List<Config> configs);
+
+    /** Replaces the cluster network configuration. After a restart, the stored one is set before any task. */
+    void setNetworkConfig(ClusterNetworkConfig networking);
+
+    /**
+     * Creates the controller of a task without starting anything. The task may be new, running or partly removed.
+     *
+     * @throws TaskFailure if this node cannot run such a task
+     */
+    TaskController controller(Task task) throws TaskFailure;
+
+    /**
+     * Reads a task's log; a missing or unreadable log is empty. With {@code follow}, waits for a task that has not
+     * started and reads from its first line.
+     *
+     * @param sink is always notified of the end, also after cancellation
+     * @return cancels the read; may be called at any time
+     */
+    Runnable logs(Task task, LogSubscriptionOptions options, TaskLogSink sink);
+
+    /** Removes all task resources after the node has left its swarm. Blocks until done. */
+    void removeAll() throws IOException, InterruptedException;
+}

@@ -1,0 +1,64 @@
+package io.skep.agent.exec;
+
+/** The failure of a task operation. The message is shown to users. */
+public final class TaskFailure extends Exception {
+    private enum Kind {
+        FATAL,
+        TEMPORARY,
+        WAITING,
+        HOST_SHUTDOWN
+    }
+
+    private final Kind kind;
+
+    private TaskFailure(String message, Kind kind) {
+        super(message);
+        this.kind = kind;
+    }
+
+    /** Returns a permanent failure. */
+    public static TaskFailure fatal(String message) {
+        return new TaskFailure(message, Kind.FATAL);
+    }
+
+    /** Returns a failure that is retried. */
+    public static TaskFailure temporary(String message) {
+        return new TaskFailure(message, Kind.TEMPORARY);
+    }
+
+    /** Like {@link #temporary}, but may need an operator's help, so it is shown in the task status. */
+    public static TaskFailure waiting(String message) {
+        return new TaskFailure(message, Kind.WAITING);
+    }
+
+    /**
+     * Returns the failure of a task that exited or was killed.
+     *
+     * @param exitCode 0 if the task exited cleanly when it was stopped
+     * @param reason further detail, or empty
+     */
+    public static TaskFailure exited(int exitCode, String reason) {
+        return new TaskFailure(
+                exitCode == 0 && !reason.isEmpty()
+                        ? "task: " + reason
+                        : "task: non-zero exit (" + exitCode + ")" + (reason.isEmpty() ? "" : ": " + reason),
+                Kind.FATAL);
+    }
+
+    /** The task was stopped because its host shut down: it has neither failed nor completed. */
+    public static TaskFailure hostShutdown() {
+        return new TaskFailure("stopped because the host shut down", Kind.HOST_SHUTDOWN);
+    }
+
+    public boolean isTemporary() {
+        return kind == Kind.TEMPORARY || kind == Kind.WAITING;
+    }
+
+    public boolean isHostShutdown() {
+        return kind == Kind.HOST_SHUTDOWN;
+    }
+
+    public boolean isWaiting() {
+        return kind == Kind.WAITING;
+    }
+}

@@ -1,0 +1,46 @@
+package io.skep.agent;
+
+import io.skep.agent.exec.ClusterNetworkConfig;
+import io.skep.agent.exec.NetworkAttacher;
+import io.skep.agent.exec.NodeAddresses;
+import io.skep.agent.exec.TaskExecutor;
+import io.skep.agent.exec.TaskLogSink;
+import io.skep.agent.transport.ManagerConnector;
+import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.PluginDescription;
+import io.skep.wire.Task;
+import java.util.List;
+
+/** Base class for test executors: no drivers, no logs and nothing to clean up. */
+public abstract class BaseTestExecutor implements TaskExecutor {
+    @Override
+    public Runnable logs(Task task, LogSubscriptionOptions options, TaskLogSink sink) {
+        sink.onEnd();
+        return () -> {};
+    }
+
+    @Override
+    public List<PluginDescription> drivers() {
+        return List.of();
+    }
+
+    @Override
+    public void configureNode(NodeAddresses addresses, NetworkAttacher places, ManagerConnector managers) {
+        // Nobody reaches a fake.
+    }
+
+    @Override
+    public void setNetworkConfig(ClusterNetworkConfig networking) {
+        // A fake is in no network.
+    }
+
+    @Override
+    public void removeAll() {
+        // Nothing of a fake is left.
+    }
+
+    @Override
+    public String unavailableReason() {
+        return "";
+    }
+}

@@ -1,0 +1,198 @@
+package io.skep.control.access;
+
+import com.google.protobuf.Message;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.Annotations;
+import io.skep.wire.Cluster;
+import io.skep.wire.ClusterSpec;
+import io.skep.wire.Config;
+import io.skep.wire.ContainerSpec;
+import io.skep.wire.Network;
+import io.skep.wire.NetworkAttachmentConfig;
+import io.skep.wire.Node;
+import io.skep.wire.RegistryImage;
+import io.skep.wire.Secret;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Filters the cluster state for one caller. Hidden objects are absent from the state, so no list, search, name lookup
+ * or error can reveal them.
+ *
+ * <p>Besides the objects in its scope, a caller sees the nodes that run its tasks and the networks that they are
+ * attached to, because clients look up their names.
+ */
+public final class AuthorizedView implements ClusterState.View {
+    private final ClusterState whole;
+    private final CallerPermissions rights;
+
+    /** By the id of the service: all its tasks ask. */
+    private final Map<String, Role> roles = new ConcurrentHashMap<>();
+
+    private @Nullable Set<String> networks;
+
+    private AuthorizedView(ClusterState whole, CallerPermissions rights) {
+        this.whole = whole;
+        this.rights = rights;
+    }
+
+    /** Returns what a caller with the given rights sees of a state. */
+    public static ClusterState of(ClusterState state, CallerPermissions rights) {
+        return rights.isAdministrator() ? state : state.filteredBy(new AuthorizedView(state, rights));
+    }
+
+    /** Returns the networks of the services and tasks that the caller sees. */
+    private synchronized Set<String> networks() {
+        if (networks == null) {
+            Set<String> found = new HashSet<>();
+            for (Service service : whole.services().values()) {
+                if (sees(service.getSpec().getAnnotations())) {
+                    addNetworks(service, found);
+                }
+            }
+            for (Task task : whole.tasks().values()) {
+                if (task.getNetworksCount() > 0 && roleFor(task) != Role.NONE) {
+                    task.getNetworksList()
+                            .forEach(attached -> found.add(attached.getNetwork().getId()));
+                }
+            }
+            networks = found;
+        }
+        return networks;
+    }
+
+    private Role roleFor(Task task) {
+        return rights.hasNodeScope() || whole.services().get(task.getServiceId()) == null
+                ? rights.roleFor(whole, task)
+                : roles.computeIfAbsent(task.getServiceId(), _ -> rights.roleFor(whole, task));
+    }
+
+    private boolean seesNode(Node node) {
+        return rights.roleFor(node) != Role.NONE
+                || whole.tasksOfNode(node.getId()).stream().anyMatch(task -> roleFor(task) != Role.NONE);
+    }
+
+    private static void addNetworks(Service service, Set<String> networks) {
+        service.getSpec().getNetworksList().stream()
+                .map(NetworkAttachmentConfig::getTarget)
+                .forEach(networks::add);
+        service.getSpec().getTask().getNetworksList().stream()
+                .map(NetworkAttachmentConfig::getTarget)
+                .forEach(networks::add);
+        service.getEndpoint().getVirtualIpsList().forEach(address -> networks.add(address.getNetworkId()));
+    }
+
+    private boolean sees(Annotations annotations) {
+        return rights.roleFor(annotations) != Role.NONE;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public <T extends Message> @Nullable T filter(Kind<T> kind, T object) {
+        // What is of another kind than these is for administrators.
+        return (T)
+                switch (object) {
+                    case Cluster cluster -> withoutKeys(cluster);
+                    case Service service -> shown(service);
+                    case Task task -> shown(task);
+                    case Node node -> seesNode(node) ? node : null;
+                    case Network network -> seesNetwork(network) ? network : null;
+                    case Secret secret -> shown(secret);
+                    case Config config -> shown(config);
+                    case RegistryImage image ->
+                        rights.roleForRepository(RegistryNames.repository(image.getId()))
+                                                .getNumber()
+                                        < Role.OPERATOR_VALUE
+                                ? null
+                                : image;
+                    default -> null;
+                };
+    }
+
+    private static Cluster withoutKeys(Cluster cluster) {
+        return Cluster.newBuilder()
+                .setId(cluster.getId())
+                .setMeta(cluster.getMeta())
+                .setRegistry(cluster.getRegistry())
+                .setSpec(ClusterSpec.newBuilder()
+                        .setAnnotations(cluster.getSpec().getAnnotations())
+                        .setOrchestration(cluster.getSpec().getOrchestration())
+                        .setTaskDefaults(cluster.getSpec().getTaskDefaults()))
+                .build();
+    }
+
+    private boolean seesNetwork(Network network) {
+        return sees(network.getSpec().getAnnotations())
+                || StackNames.isBuiltInNetwork(network)
+                || networks().contains(network.getId())
+                || rights.allowsNetwork(network);
+    }
+
+    private @Nullable Service shown(Service service) {
+        Annotations annotations = service.getSpec().getAnnotations();
+        Role role = rights.roleFor(annotations);
+        if (role == Role.NONE || rights.canSeeEnvironment(role, annotations)) {
+            return role == Role.NONE ? null : service;
+        }
+        Service.Builder shown = service.toBuilder().setSpec(withoutValues(service.getSpec()));
+        if (service.hasPreviousSpec()) {
+            shown.setPreviousSpec(withoutValues(service.getPreviousSpec()));
+        }
+        return shown.build();
+    }
+
+    private static ServiceSpec withoutValues(ServiceSpec spec) {
+        return spec.toBuilder().setTask(withoutValues(spec.getTask())).build();
+    }
+
+    private static TaskSpec withoutValues(TaskSpec spec) {
+        if (!spec.hasContainer()) {
+            return spec;
+        }
+        ContainerSpec.Builder container = spec.getContainer().toBuilder().clearEnv();
+        return spec.toBuilder().setContainer(container.clearPullOptions()).build();
+    }
+
+    private @Nullable Task shown(Task task) {
+        Role role = roleFor(task);
+        if (role == Role.NONE || rights.canSeeEnvironment(role, task.getServiceAnnotations())) {
+            return role == Role.NONE ? null : task;
+        }
+        return task.toBuilder().setSpec(withoutValues(task.getSpec())).build();
+    }
+
+    private @Nullable Secret shown(Secret secret) {
+        if (!sees(secret.getSpec().getAnnotations())) {
+            return rights.allows("secret", secret.getSpec().getAnnotations().getName()) ? withoutValue(secret) : null;
+        }
+        return withoutValue(secret);
+    }
+
+    private static Secret withoutValue(Secret secret) {
+        return secret.toBuilder()
+                .setSpec(secret.getSpec().toBuilder().clearData())
+                .build();
+    }
+
+    private @Nullable Config shown(Config config) {
+        Annotations annotations = config.getSpec().getAnnotations();
+        Role role = rights.roleFor(annotations);
+        if (role == Role.NONE && !rights.allows("config", annotations.getName())) {
+            return null;
+        }
+        return rights.canSeeEnvironment(role, annotations)
+                ? config
+                : config.toBuilder()
+                        .setSpec(config.getSpec().toBuilder().clearData())
+                        .build();
+    }
+}

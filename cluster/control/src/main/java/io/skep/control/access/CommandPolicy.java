@@ -1,0 +1,224 @@
+package io.skep.control.access;
+
+import com.google.protobuf.Message;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.Annotations;
+import io.skep.wire.Command;
+import io.skep.wire.NetworkSpec;
+import io.skep.wire.RegistryImage;
+import io.skep.wire.SecretSpec;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.UpdateRegistry;
+import io.skep.wire.UpdateServiceRequest;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether an API caller may run a command. It is checked on the receiving manager and again on the leader,
+ * against the state that the command changes.
+ *
+ * <p>Any command that is not listed here requires the admin role.
+ */
+public final class CommandPolicy {
+    private final ClusterState state;
+    private final CallerPermissions rights;
+    private final ServicePolicy limits;
+
+    /**
+     * The reason why a command is denied.
+     *
+     * @param hidden whether the object's existence must be hidden from the caller
+     * @param text the message for the caller
+     */
+    public record Denial(boolean hidden, String text) {}
+
+    private CommandPolicy(ClusterState state, CallerPermissions rights) {
+        this.state = state;
+        this.rights = rights;
+        this.limits = new ServicePolicy(state, rights);
+    }
+
+    /** Returns why a command is refused, or null when its caller may give it. */
+    public static @Nullable Denial denial(ClusterState state, Command command) {
+        return command.hasCaller()
+                ? denial(state, CallerPermissions.of(CallerPermissions.access(state), command.getCaller()), command)
+                : null;
+    }
+
+    /** Returns why a command would be refused for a caller with these rights, or null. */
+    public static @Nullable Denial denial(ClusterState state, CallerPermissions rights, Command command) {
+        return rights.isAdministrator() ? null : new CommandPolicy(state, rights).denial(command);
+    }
+
+    /** Returns what keeps an operator from working inside the container of a task, or null. */
+    public static @Nullable String execDenial(ClusterState state, CallerPermissions rights, Task task) {
+        return rights.isAdministrator() ? null : new ServicePolicy(state, rights).denial(task);
+    }
+
+    private @Nullable Denial denial(Command command) {
+        return switch (command.getKindCase()) {
+            case CREATE_SERVICE -> create(command.getCreateService().getSpec());
+            case UPDATE_SERVICE -> update(command.getUpdateService());
+            case REMOVE_SERVICE ->
+                checkExisting(Kind.SERVICE, command.getRemoveService().getServiceId(), this::annotations);
+            case CREATE_SECRET -> create(command.getCreateSecret().getSpec());
+            case UPDATE_SECRET ->
+                checkUpdate(
+                        Kind.SECRET,
+                        command.getUpdateSecret().getSecretId(),
+                        secret -> secret.getSpec().getAnnotations(),
+                        command.getUpdateSecret().getSpec().getAnnotations());
+            case REMOVE_SECRET ->
+                checkExisting(
+                        Kind.SECRET,
+                        command.getRemoveSecret().getSecretId(),
+                        secret -> secret.getSpec().getAnnotations());
+            case CREATE_CONFIG ->
+                checkNew("config", command.getCreateConfig().getSpec().getAnnotations());
+            case UPDATE_CONFIG ->
+                checkUpdate(
+                        Kind.CONFIG,
+                        command.getUpdateConfig().getConfigId(),
+                        config -> config.getSpec().getAnnotations(),
+                        command.getUpdateConfig().getSpec().getAnnotations());
+            case REMOVE_CONFIG ->
+                checkExisting(
+                        Kind.CONFIG,
+                        command.getRemoveConfig().getConfigId(),
+                        config -> config.getSpec().getAnnotations());
+            case CREATE_NETWORK -> create(command.getCreateNetwork().getSpec());
+            case REMOVE_NETWORK ->
+                checkExisting(
+                        Kind.NETWORK,
+                        command.getRemoveNetwork().getNetworkId(),
+                        network -> network.getSpec().getAnnotations());
+            case UPDATE_REGISTRY -> registry(command.getUpdateRegistry());
+            default -> denied("it requires the admin role");
+        };
+    }
+
+    private @Nullable Denial registry(UpdateRegistry change) {
+        List<String> ids = switch (change.getChangeCase()) {
+            case PUT ->
+                change.getPut().getImagesList().stream()
+                        .map(RegistryImage::getId)
+                        .toList();
+            case REMOVE -> change.getRemove().getIdsList();
+            case SETTINGS, CHANGE_NOT_SET -> List.of();
+        };
+        if (ids.isEmpty()) {
+            return denied("it requires the admin role");
+        }
+        return ids.stream()
+                .map(RegistryNames::repository)
+                .filter(repository -> rights.roleForRepository(repository).getNumber() < Role.OPERATOR_VALUE)
+                .findFirst()
+                .map(repository -> denied("repository " + repository
+                        + " is outside your operator scope; name it STACK/NAME after one of your stacks"))
+                .orElse(null);
+    }
+
+    private Annotations annotations(Service service) {
+        return service.getSpec().getAnnotations();
+    }
+
+    private Denial denied(String reason) {
+        return new Denial(
+                false, "access denied: " + rights.callerName() + " may not perform this operation: " + reason);
+    }
+
+    private @Nullable Denial deniedSpec(String what, Annotations annotations, @Nullable String reason) {
+        return reason == null
+                ? null
+                : new Denial(
+                        false,
+                        "access denied: " + rights.callerName() + " may not "
+                                + (what.equals("service") ? "deploy " : "create ") + what + " " + annotations.getName()
+                                + ": " + reason);
+    }
+
+    private @Nullable Denial create(ServiceSpec spec) {
+        Denial outside = checkNew("service", spec.getAnnotations());
+        return outside != null ? outside : deniedSpec("service", spec.getAnnotations(), limits.denial(spec, null));
+    }
+
+    private @Nullable Denial create(NetworkSpec spec) {
+        Denial outside = checkNew("network", spec.getAnnotations());
+        return outside != null ? outside : deniedSpec("network", spec.getAnnotations(), NetworkPolicy.denial(spec));
+    }
+
+    /** A driver would fetch any secret that it has, whoever it belongs to. */
+    private @Nullable Denial create(SecretSpec spec) {
+        Denial outside = checkNew("secret", spec.getAnnotations());
+        return outside != null || !spec.hasDriver()
+                ? outside
+                : deniedSpec("secret", spec.getAnnotations(), "only administrators may use secret drivers");
+    }
+
+    private @Nullable Denial update(UpdateServiceRequest request) {
+        Service service = state.services().get(request.getServiceId());
+        ServiceSpec spec = service != null && request.getRollback() == UpdateServiceRequest.Rollback.PREVIOUS
+                ? service.getPreviousSpec()
+                : request.getSpec();
+        Denial outside = checkUpdate(Kind.SERVICE, request.getServiceId(), this::annotations, spec.getAnnotations());
+        return outside != null || service == null
+                ? outside
+                : deniedSpec("service", spec.getAnnotations(), limits.denial(spec, service));
+    }
+
+    /** Returns why an object with these names and labels may not be made, or null. */
+    private @Nullable Denial checkNew(String what, Annotations annotations) {
+        String name = annotations.getName();
+        String stack = StackNames.of(annotations);
+        if (rights.roleFor(annotations).getNumber() < Role.OPERATOR_VALUE) {
+            return denied(what + " " + name + " is outside your operator scope; scopes match labels, so add one"
+                    + " such as --label " + CallerPermissions.STACK_LABEL + "=STACK");
+        }
+        if (!stack.isEmpty() && !StackNames.isOperatorOf(rights, stack)) {
+            return denied("you are not an operator of stack " + stack
+                    + "; use one of your stacks, or ask an administrator" + " for the operator role on it");
+        }
+        if (!stack.isEmpty() && !StackNames.hasStackPrefix(stack, name)) {
+            return denied("the name of " + what + " " + name + " must start with its stack's prefix " + stack + "_");
+        }
+        String owner = StackNames.foreignOwner(state, rights, name);
+        return owner == null
+                ? null
+                : denied("the name of " + what + " " + name + " has the prefix of another stack; choose another name");
+    }
+
+    private <T extends Message> @Nullable Denial checkExisting(
+            Kind<T> kind, String id, Function<T, Annotations> annotations) {
+        T object = state.table(kind).get(id);
+        Role role = object == null ? Role.NONE : rights.roleFor(annotations.apply(object));
+        if (object == null || role == Role.NONE) {
+            return new Denial(true, kind + " " + id + " not found");
+        }
+        return role.getNumber() >= Role.OPERATOR_VALUE
+                ? null
+                : denied("you have read-only access to " + kind + " "
+                        + annotations.apply(object).getName() + "; an administrator can grant the operator role");
+    }
+
+    /** Returns why an object may not be changed so, or null: it must be the caller's before and after. */
+    private <T extends Message> @Nullable Denial checkUpdate(
+            Kind<T> kind, String id, Function<T, Annotations> annotations, Annotations next) {
+        Denial outside = checkExisting(kind, id, annotations);
+        if (outside != null) {
+            return outside;
+        }
+        T object = state.table(kind).get(id);
+        boolean movesStack =
+                object != null && !StackNames.of(annotations.apply(object)).equals(StackNames.of(next));
+        boolean mayMove = StackNames.of(next).isEmpty() || StackNames.isOperatorOf(rights, StackNames.of(next));
+        return rights.roleFor(next).getNumber() >= Role.OPERATOR_VALUE && (!movesStack || mayMove)
+                ? null
+                : denied("these labels would move " + kind + " " + next.getName() + " outside your operator scope;"
+                        + " keep its stack and scope labels");
+    }
+}

@@ -1,0 +1,344 @@
+package io.skep.control.access;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.skep.common.Capabilities;
+import io.skep.store.ClusterState;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.Annotations;
+import io.skep.wire.Config;
+import io.skep.wire.ConfigReference;
+import io.skep.wire.ContainerSpec;
+import io.skep.wire.Driver;
+import io.skep.wire.GenericResource;
+import io.skep.wire.Network;
+import io.skep.wire.NetworkAttachmentConfig;
+import io.skep.wire.PortConfig;
+import io.skep.wire.Privileges;
+import io.skep.wire.ResourceRequirements;
+import io.skep.wire.Secret;
+import io.skep.wire.SecretReference;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restricts an operator's service spec to settings that cannot escape the container.
+ *
+ * <p>Spec fields are allowlisted, so a field added in a later version is denied until it has been reviewed. Each denial
+ * names the setting and the fix.
+ */
+final class ServicePolicy {
+    private static final Set<String> SERVICE_FIELDS = Set.of(
+            "annotations",
+            "task",
+            "replicated",
+            "global",
+            "replicated_job",
+            "global_job",
+            "update",
+            "networks",
+            "endpoint",
+            "rollback");
+    private static final Set<String> TASK_FIELDS =
+            Set.of("container", "resources", "restart", "placement", "log_driver", "networks", "force_update");
+    private static final Set<String> CONTAINER_FIELDS = Set.of(
+            "image",
+            "labels",
+            "command",
+            "args",
+            "env",
+            "dir",
+            "user",
+            "mounts",
+            "stop_grace_period",
+            "pull_options",
+            "groups",
+            "secrets",
+            "tty",
+            "hostname",
+            "dns_config",
+            "healthcheck",
+            "hosts",
+            "open_stdin",
+            "read_only",
+            "stop_signal",
+            "configs",
+            "privileges",
+            "init",
+            "isolation",
+            "pidsLimit",
+            "capability_add",
+            "capability_drop",
+            "sysctls",
+            "ulimits",
+            "oom_score_adj");
+    private static final Set<String> PRIVILEGE_FIELDS =
+            Set.of("credential_spec", "selinux_context", "seccomp", "apparmor", "no_new_privileges");
+    private static final Map<String, String> FIELD_DESCRIPTIONS = Map.of(
+            "attachment", "a network attachment runtime",
+            "generic", "a plugin runtime",
+            "resource_references", "resource references");
+
+    /** Drivers that keep logs on the node; the others send them wherever they are told. */
+    private static final Set<String> LOG_DRIVERS = Set.of("", "json-file", "local", "journald", "none");
+
+    /** Options that are safe for a node's default log driver, which may be a remote one. */
+    private static final Set<String> LOG_OPTIONS = Set.of(
+            "max-size",
+            "max-file",
+            "compress",
+            "labels",
+            "labels-regex",
+            "env",
+            "env-regex",
+            "tag",
+            "mode",
+            "max-buffer-size");
+
+    private static final int OPEN_PORTS_FROM = 1024;
+    private static final Set<Integer> CLUSTER_PORTS = Set.of(2375, 2376, 2377, 4789, 7946);
+
+    private final ClusterState state;
+    private final CallerPermissions rights;
+    private final MountPolicy volumes;
+    private final ImagePolicy images;
+    private final LanNamePolicy names;
+
+    ServicePolicy(ClusterState state, CallerPermissions rights) {
+        this.state = state;
+        this.rights = rights;
+        this.volumes = new MountPolicy(state, rights);
+        this.images = new ImagePolicy(state, rights);
+        this.names = new LanNamePolicy(state, rights);
+    }
+
+    /**
+     * Returns what an operator may not give a service, or null when nothing stands against it.
+     *
+     * @param current the service as it is, which may keep its published ports, image, ulimits and derived DNS names
+     */
+    @Nullable
+    String denial(ServiceSpec spec, @Nullable Service current) {
+        ServiceSpec before = current == null ? ServiceSpec.getDefaultInstance() : current.getSpec();
+        ContainerSpec container = spec.getTask().getContainer();
+        ContainerSpec had = before.getTask().getContainer();
+        List<String> hadImages = current == null
+                ? List.of()
+                : List.of(
+                        had.getImage(),
+                        current.getPreviousSpec().getTask().getContainer().getImage());
+        List<PortConfig> hadPorts = before.getEndpoint().getPortsList();
+        return first(
+                unknown(spec, SERVICE_FIELDS),
+                names.denial(spec.getAnnotations().getLabelsMap()),
+                names.denial(container.getLabelsMap()),
+                denial(spec.getTask(), spec.getAnnotations()),
+                images.denial(container.getImage(), hadImages),
+                each(container.getUlimitsList(), limit -> UlimitPolicy.denial(rights, limit, had.getUlimitsList())),
+                each(spec.getNetworksList(), this::network),
+                each(spec.getEndpoint().getPortsList(), port -> hadPorts.contains(port) ? null : port(port)),
+                names.takeoverDenial(spec, before));
+    }
+
+    /** Returns what in a task leads out of its container, so that an operator may not work inside it either. */
+    @Nullable
+    String denial(Task task) {
+        Service service = state.services().get(task.getServiceId());
+        // It may have networks that only its service names. That of published ports is in any such task.
+        List<NetworkAttachmentConfig> networks = task.getNetworksList().stream()
+                .filter(attached -> !attached.getNetwork().getSpec().getIngress())
+                .map(attached -> NetworkAttachmentConfig.newBuilder()
+                        .setTarget(attached.getNetwork().getId())
+                        .build())
+                .toList();
+        return first(
+                denial(
+                        task.getSpec(),
+                        service == null
+                                ? task.getServiceAnnotations()
+                                : service.getSpec().getAnnotations()),
+                each(networks, this::network));
+    }
+
+    private @Nullable String denial(TaskSpec spec, Annotations service) {
+        ContainerSpec container = spec.getContainer();
+        return first(
+                unknown(spec, TASK_FIELDS),
+                unknown(container, CONTAINER_FIELDS),
+                each(container.getMountsList(), mount -> volumes.denial(mount, service)),
+                each(container.getCapabilityAddList(), this::capability),
+                each(container.getSysctlsMap().keySet().stream().sorted().toList(), this::sysctl),
+                privileges(container.getPrivileges()),
+                container.getOomScoreAdj() < 0
+                        ? "it sets a negative --oom-score-adj, which requires the admin role; use 0 or higher"
+                        : null,
+                each(container.getSecretsList(), this::secret),
+                each(container.getConfigsList(), this::config),
+                devices(spec.getResources()),
+                logDriver(spec.getLogDriver()),
+                each(spec.getNetworksList(), this::network));
+    }
+
+    private static @Nullable String first(@Nullable String... reasons) {
+        for (String reason : reasons) {
+            if (reason != null) {
+                return reason;
+            }
+        }
+        return null;
+    }
+
+    private interface Check<T> {
+        @Nullable
+        String denial(T value);
+    }
+
+    private static <T> @Nullable String each(List<T> values, Check<T> check) {
+        for (T value : values) {
+            String reason = check.denial(value);
+            if (reason != null) {
+                return reason;
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable String unknown(Message message, Set<String> known) {
+        for (FieldDescriptor field : message.getAllFields().keySet()) {
+            if (!known.contains(field.getName())) {
+                return "it uses " + FIELD_DESCRIPTIONS.getOrDefault(field.getName(), field.getName())
+                        + ", which only administrators may use";
+            }
+        }
+        return message.getUnknownFields().asMap().isEmpty()
+                ? null
+                : "it uses a field that this Skep version does not support; remove the field, or upgrade Skep";
+    }
+
+    /** Adding a default capability, as after {@code cap_drop: [ALL]}, gives nothing that a container does not have. */
+    private @Nullable String capability(String name) {
+        return Capabilities.DEFAULT.contains(Capabilities.canonical(name))
+                        || rights.allows("capability", name)
+                        || rights.allows("capability", Capabilities.ALL)
+                ? null
+                : "it adds the capability " + name + Grants.hint("capability", name);
+    }
+
+    private @Nullable String sysctl(String name) {
+        return rights.allowsMatching("sysctl", name)
+                ? null
+                : "it sets the sysctl " + name + Grants.hint("sysctl", name);
+    }
+
+    private static @Nullable String privileges(Privileges privileges) {
+        boolean plain = !privileges.hasCredentialSpec()
+                && privileges.getSelinuxContext().equals(Privileges.SELinuxContext.getDefaultInstance())
+                && privileges.getSeccomp().equals(Privileges.SeccompOpts.getDefaultInstance())
+                && privileges.getApparmor().equals(Privileges.AppArmorOpts.getDefaultInstance());
+        return plain
+                ? unknown(privileges, PRIVILEGE_FIELDS)
+                : "it sets seccomp, AppArmor, SELinux or credential spec options, which require the admin role;"
+                        + " remove them";
+    }
+
+    private @Nullable String secret(SecretReference reference) {
+        Secret secret = state.secrets().get(reference.getSecretId());
+        Annotations annotations = secret == null ? null : secret.getSpec().getAnnotations();
+        return annotations != null && isUsable(annotations, "secret")
+                ? null
+                : "secret " + reference.getSecretName() + " does not belong to one of your stacks"
+                        + Grants.hint("secret", reference.getSecretName());
+    }
+
+    private @Nullable String config(ConfigReference reference) {
+        Config config = state.configs().get(reference.getConfigId());
+        Annotations annotations = config == null ? null : config.getSpec().getAnnotations();
+        return annotations != null && isUsable(annotations, "config")
+                ? null
+                : "config " + reference.getConfigName() + " does not belong to one of your stacks"
+                        + Grants.hint("config", reference.getConfigName());
+    }
+
+    private boolean isUsable(Annotations annotations, String what) {
+        return rights.roleFor(annotations).getNumber() >= Role.OPERATOR_VALUE
+                || rights.allows(what, annotations.getName());
+    }
+
+    private @Nullable String devices(ResourceRequirements resources) {
+        List<GenericResource> wanted =
+                new ArrayList<>(resources.getReservations().getGenericList());
+        wanted.addAll(resources.getLimits().getGenericList());
+        return each(wanted, resource -> {
+            String kind = resource.hasNamedResourceSpec()
+                    ? resource.getNamedResourceSpec().getKind()
+                    : resource.getDiscreteResourceSpec().getKind();
+            return rights.allows("device", kind)
+                    ? null
+                    : "it requests the device (generic resource) " + kind + Grants.hint("device", kind);
+        });
+    }
+
+    private @Nullable String logDriver(Driver driver) {
+        String name = driver.getName();
+        for (String option : driver.getOptionsMap().keySet()) {
+            if (name.isEmpty() && !LOG_OPTIONS.contains(option)) {
+                return "it sets the log option " + option
+                        + " without a log driver; add --log-driver, or remove the option";
+            }
+        }
+        return LOG_DRIVERS.contains(name) || rights.allows("log-driver", name)
+                ? null
+                : "it uses the log driver " + name + ", which can send logs off the node"
+                        + Grants.hint("log-driver", name);
+    }
+
+    private @Nullable String network(NetworkAttachmentConfig attachment) {
+        Network byId = state.networks().get(attachment.getTarget());
+        Network network = byId == null ? state.networks().byName(attachment.getTarget()) : byId;
+        if (network == null) {
+            return "network " + attachment.getTarget() + " does not belong to one of your stacks";
+        }
+        if (!attachment.getDriverAttachmentOptsMap().isEmpty()) {
+            return "it sets driver options on a network attachment, which requires the admin role; remove them";
+        }
+        Annotations annotations = network.getSpec().getAnnotations();
+        // Those of the nodes themselves are nobody's, so a role over everything is none over them.
+        boolean own = !StackNames.isBuiltInNetwork(network)
+                && rights.roleFor(annotations).getNumber() >= Role.OPERATOR_VALUE;
+        return own || rights.allowsNetwork(network)
+                ? null
+                : "network " + shownName(network, attachment.getTarget()) + " does not belong to one of your stacks"
+                        + Grants.hint("network", shownName(network, attachment.getTarget()));
+    }
+
+    /** Names a network as the caller did, unless it may know more. */
+    private String shownName(Network network, String asked) {
+        boolean known = StackNames.isBuiltInNetwork(network)
+                || rights.roleFor(network.getSpec().getAnnotations()) != Role.NONE;
+        return known ? network.getSpec().getAnnotations().getName() : asked;
+    }
+
+    private @Nullable String port(PortConfig port) {
+        int number = port.getPublishedPort();
+        boolean open = number == 0 || (number >= OPEN_PORTS_FROM && !CLUSTER_PORTS.contains(number));
+        return open || rights.allows("port", Integer.toString(number))
+                ? null
+                : "it publishes port " + number + ", which is reserved for the hosts (use another port, "
+                        + OPEN_PORTS_FROM + " or higher)" + Grants.hint("port", Integer.toString(number));
+    }
+
+    /** Returns the parts of specifications that are known here, for a test that goes through all there are. */
+    static Set<String> knownFields() {
+        return Set.copyOf(Stream.of(SERVICE_FIELDS, TASK_FIELDS, CONTAINER_FIELDS, PRIVILEGE_FIELDS)
+                .flatMap(Set::stream)
+                .toList());
+    }
+}

@@ -1,0 +1,115 @@
+package io.skep.control.allocator;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the owner of each address in one subnet.
+ *
+ * <p>Free addresses are allocated sequentially, wrapping around at the end. This delays reuse while other nodes may
+ * still have cached the previous owner.
+ */
+final class SubnetAddressPool {
+    private static final String RESERVED = "reserved";
+
+    private final CidrBlock subnet;
+    private final long rangeFirst;
+    private final long rangeLast;
+    private final Map<Long, String> owners = new HashMap<>();
+    private long ownedInRange;
+    private long next;
+
+    /**
+     * Makes a pool without owners.
+     *
+     * @param range the part of the subnet that free addresses are taken from
+     */
+    SubnetAddressPool(CidrBlock subnet, CidrBlock range) {
+        this.subnet = subnet;
+        this.rangeFirst = range.first().subtract(subnet.first()).longValueExact();
+        this.rangeLast = rangeFirst + range.size() - 1;
+        this.next = rangeFirst;
+        if (subnet.size() > 2) {
+            setOwner(0, RESERVED);
+            if (subnet.isIpv4()) {
+                setOwner(subnet.size() - 1, RESERVED);
+            }
+        }
+    }
+
+    CidrBlock subnet() {
+        return subnet;
+    }
+
+    /** Keeps an address from being handed out; one outside the subnet is no error. */
+    void reserve(byte[] address) {
+        long offset = subnet.offset(address);
+        if (offset >= 0) {
+            setOwner(offset, RESERVED);
+        }
+    }
+
+    /** Returns whether the address belongs to this subnet, whoever owns it. */
+    boolean contains(byte[] address) {
+        return subnet.offset(address) >= 0;
+    }
+
+    /**
+     * Gives an address to an owner.
+     *
+     * @return whether the owner has it now, or had it already
+     */
+    boolean claim(byte[] address, String owner) {
+        long offset = subnet.offset(address);
+        if (offset < 0) {
+            return false;
+        }
+        String current = owners.get(offset);
+        if (current != null) {
+            return current.equals(owner);
+        }
+        setOwner(offset, owner);
+        if (isInRange(offset) && offset >= next) {
+            next = offset == rangeLast ? rangeFirst : offset + 1;
+        }
+        return true;
+    }
+
+    /** Takes the next free address, with prefix length, or null when there is none. */
+    @Nullable
+    String allocate(String owner) {
+        if (ownedInRange >= rangeLast - rangeFirst + 1) {
+            return null;
+        }
+        long offset = next;
+        while (owners.containsKey(offset)) {
+            offset = offset == rangeLast ? rangeFirst : offset + 1;
+        }
+        setOwner(offset, owner);
+        next = offset == rangeLast ? rangeFirst : offset + 1;
+        return subnet.cidr(offset);
+    }
+
+    /** Returns whether the owner had the address, which is free now. */
+    boolean release(byte[] address, String owner) {
+        long offset = subnet.offset(address);
+        if (offset < 0 || !owners.remove(offset, owner)) {
+            return false;
+        }
+        if (isInRange(offset)) {
+            ownedInRange--;
+        }
+        return true;
+    }
+
+    private void setOwner(long offset, String owner) {
+        if (owners.put(offset, owner) == null && isInRange(offset)) {
+            ownedInRange++;
+        }
+    }
+
+    private boolean isInRange(long offset) {
+        return offset >= rangeFirst && offset <= rangeLast;
+    }
+}

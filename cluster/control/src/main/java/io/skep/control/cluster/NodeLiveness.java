@@ -1,0 +1,299 @@
+package io.skep.control.cluster;
+
+import io.skep.control.model.CommandResults;
+import io.skep.control.model.Loop;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
+import io.skep.wire.CommandResult;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ReportSessions;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks, on the leader, which nodes have a live session with a manager.
+ *
+ * <p>Managers report their sessions every few seconds. Only a lost or recovered node changes the cluster state. A node
+ * is marked down when the last manager with a session reports it lost, which takes seconds (for a manager's own node,
+ * the leader reports it), or when no manager has reported it for {@link #GRACE_PERIODS} heartbeat periods. A node whose
+ * manager died has that long to reconnect to another. A Docker Engine gets {@link #GRACE_PERIODS_DOCKER}, because it
+ * may notice the failure only through a heartbeat timeout. A new leader has no reports yet and allows
+ * {@link #FIRST_GRACE_PERIODS}.
+ *
+ * <p>Before that, after {@link #UNKNOWN_AFTER_PERIODS} periods without a report, the node's state becomes unknown: it
+ * keeps its tasks but gets no new ones.
+ *
+ * <p>After a node switches managers, both may list it for a while. It is lost only when all of them have lost it.
+ *
+ * <p>A stalled leader (a paused VM, a long GC pause) has received no reports. It restarts the grace periods when it
+ * detects that it has not run for {@link #STALLED_PERIODS} periods.
+ *
+ * <p>The tasks of a node that has been down for {@link #ORPHANED_AFTER} are orphaned. That timer restarts with each new
+ * leader.
+ */
+public final class NodeLiveness implements Loop {
+    static final int GRACE_PERIODS = 3;
+    static final int GRACE_PERIODS_DOCKER = 5;
+    static final int FIRST_GRACE_PERIODS = 6;
+    static final int UNKNOWN_AFTER_PERIODS = 2;
+    static final int STALLED_PERIODS = 2;
+    public static final Duration HEARTBEAT_PERIOD_DEFAULT = Duration.ofSeconds(5);
+    static final Duration ORPHANED_AFTER = Duration.ofHours(24);
+    private static final String DOWN_MESSAGE = "heartbeat failure";
+    private static final String UNKNOWN_MESSAGE = "no manager has a session with the node";
+
+    /** Stands for the manager of a session that this leader has not heard of yet. */
+    private static final String UNKNOWN_MANAGER = "";
+
+    /**
+     * One manager's report that a node is alive.
+     *
+     * @param doubtedAt the time after which the node gets no new tasks
+     * @param expiresAt the time at which the report expires
+     */
+    private record Lease(Instant doubtedAt, Instant expiresAt) {
+        Lease orLater(Lease other) {
+            return new Lease(later(doubtedAt, other.doubtedAt), later(expiresAt, other.expiresAt));
+        }
+    }
+
+    /** For each node that is not down: the last word of each manager that has one. */
+    private final Map<String, Map<String, Lease>> leases = new HashMap<>();
+
+    /** Nodes whose tasks are not given up yet; the one that is down longest comes first. */
+    private final Map<String, Instant> downSince = new LinkedHashMap<>();
+
+    private final List<String> justDown = new ArrayList<>();
+    private Duration heartbeatPeriod = HEARTBEAT_PERIOD_DEFAULT;
+    private Instant lastAct;
+
+    /** No deadline is before this; it is made exact only when it has come. */
+    private Instant nextCheck = Instant.MAX;
+
+    public NodeLiveness(ClusterState state, Instant now) {
+        lastAct = now;
+        Cluster cluster = state.cluster();
+        if (cluster != null) {
+            setPeriod(cluster);
+        }
+        for (Node node : state.nodes().values()) {
+            if (isDown(node)) {
+                downSince.put(node.getId(), now);
+            } else if (hasRegistered(node)) {
+                recordLease(node.getId(), UNKNOWN_MANAGER, newLease(now, FIRST_GRACE_PERIODS));
+            }
+        }
+    }
+
+    /** Takes note of a new session. */
+    public void registered(Node node, String managerId, Instant now) {
+        recordLease(node.getId(), managerId, newLease(now, gracePeriods(node)));
+    }
+
+    /** Takes the report of a manager; nodes that are lost or back change in the transaction. */
+    public CommandResult report(Transaction transaction, Instant now, ReportSessions report) {
+        String manager = report.getManagerId();
+        for (String id : report.getNodeIdsList()) {
+            Node node = transaction.state().nodes().get(id);
+            if (node == null || !hasRegistered(node)) {
+                continue;
+            }
+            recordLease(id, manager, newLease(now, gracePeriods(node)));
+            if (node.getStatus().getState() != NodeStatus.State.READY) {
+                setState(transaction, node, NodeStatus.State.READY, Nodes.withoutExecutor(node));
+            }
+        }
+        for (String id : report.getLostNodeIdsList()) {
+            Map<String, Lease> known = leases.get(id);
+            if (known == null) {
+                continue;
+            }
+            known.remove(manager);
+            known.remove(UNKNOWN_MANAGER);
+            if (known.isEmpty()) {
+                markDown(transaction, id);
+            }
+        }
+        return CommandResults.empty();
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        Event<Cluster> cluster = event.as(Kind.CLUSTER);
+        if (cluster != null && cluster.after() != null) {
+            setPeriod(cluster.object());
+        }
+        Event<Node> node = event.as(Kind.NODE);
+        if (node == null) {
+            return;
+        }
+        Node after = node.after();
+        if (after == null) {
+            leases.remove(node.id());
+        }
+        if (after != null && isDown(after)) {
+            if (!downSince.containsKey(node.id())) {
+                justDown.add(node.id());
+            }
+        } else {
+            downSince.remove(node.id());
+            justDown.remove(node.id());
+        }
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        justDown.forEach(id -> downSince.putIfAbsent(id, now));
+        justDown.clear();
+        if (now.isAfter(lastAct.plus(heartbeatPeriod.multipliedBy(STALLED_PERIODS)))) {
+            Lease granted = newLease(now, GRACE_PERIODS);
+            for (Map<String, Lease> known : leases.values()) {
+                known.replaceAll((manager, lease) -> lease.orLater(granted));
+            }
+        }
+        lastAct = now;
+        if (!now.isBefore(nextCheck)) {
+            expire(transaction, now);
+        }
+        while (!downSince.isEmpty()) {
+            Map.Entry<String, Instant> longest = downSince.entrySet().iterator().next();
+            if (now.isBefore(longest.getValue().plus(ORPHANED_AFTER))) {
+                return;
+            }
+            downSince.remove(longest.getKey());
+            orphanTasks(transaction, longest.getKey(), now);
+        }
+    }
+
+    /**
+     * Wakes at least once in a heartbeat while there are sessions, so that only a leader that stood still acts late.
+     */
+    @Override
+    public @Nullable Instant nextWake() {
+        Instant wake = Instant.MAX;
+        if (!leases.isEmpty()) {
+            wake = earlier(nextCheck, lastAct.plus(heartbeatPeriod));
+        }
+        if (!downSince.isEmpty()) {
+            wake = earlier(wake, downSince.values().iterator().next().plus(ORPHANED_AFTER));
+        }
+        return wake.equals(Instant.MAX) ? null : wake;
+    }
+
+    private void expire(Transaction transaction, Instant now) {
+        nextCheck = Instant.MAX;
+        for (String id : List.copyOf(leases.keySet())) {
+            Map<String, Lease> known = leases.getOrDefault(id, Map.of());
+            known.values().removeIf(lease -> !now.isBefore(lease.expiresAt()));
+            if (known.isEmpty()) {
+                markDown(transaction, id);
+                continue;
+            }
+            Instant doubted = Instant.MIN;
+            for (Lease lease : known.values()) {
+                doubted = later(doubted, lease.doubtedAt());
+                nextCheck = earlier(nextCheck, lease.expiresAt());
+            }
+            if (now.isBefore(doubted)) {
+                nextCheck = earlier(nextCheck, doubted);
+            } else {
+                markUnknown(transaction, id);
+            }
+        }
+    }
+
+    private static int gracePeriods(Node node) {
+        return NodeCapabilities.isSkep(node) ? GRACE_PERIODS : GRACE_PERIODS_DOCKER;
+    }
+
+    private static void markUnknown(Transaction transaction, String id) {
+        Node node = transaction.state().nodes().get(id);
+        if (node != null && node.getStatus().getState() == NodeStatus.State.READY) {
+            setState(transaction, node, NodeStatus.State.UNKNOWN, UNKNOWN_MESSAGE);
+        }
+    }
+
+    private void markDown(Transaction transaction, String id) {
+        leases.remove(id);
+        Node node = transaction.state().nodes().get(id);
+        if (node != null && !isDown(node)) {
+            setState(transaction, node, NodeStatus.State.DOWN, DOWN_MESSAGE);
+        }
+    }
+
+    private static void orphanTasks(Transaction transaction, String nodeId, Instant now) {
+        for (Task task : transaction.state().tasksOfNode(nodeId)) {
+            int state = task.getStatus().getStateValue();
+            if (state >= TaskState.ASSIGNED_VALUE && state <= TaskState.RUNNING_VALUE) {
+                transaction.put(Kind.TASK, orphaned(task, now, "the task's node was down for too long"));
+            }
+        }
+    }
+
+    /** Returns the task as one of which nobody will hear again. */
+    public static Task orphaned(Task task, Instant now, String message) {
+        return task.toBuilder()
+                .setStatus(TaskStatus.newBuilder()
+                        .setState(TaskState.ORPHANED)
+                        .setTimestamp(ProtoTimes.timestamp(now))
+                        .setMessage(message))
+                .build();
+    }
+
+    private static void setState(Transaction transaction, Node node, NodeStatus.State state, String message) {
+        transaction.put(
+                Kind.NODE,
+                node.toBuilder()
+                        .setStatus(node.getStatus().toBuilder().setState(state).setMessage(message))
+                        .build());
+    }
+
+    private Lease newLease(Instant now, int periods) {
+        return new Lease(
+                now.plus(heartbeatPeriod.multipliedBy(UNKNOWN_AFTER_PERIODS)),
+                now.plus(heartbeatPeriod.multipliedBy(periods)));
+    }
+
+    private void recordLease(String nodeId, String managerId, Lease lease) {
+        leases.computeIfAbsent(nodeId, id -> new HashMap<>()).put(managerId, lease);
+        nextCheck = earlier(nextCheck, lease.doubtedAt());
+    }
+
+    private static Instant later(Instant one, Instant other) {
+        return one.isAfter(other) ? one : other;
+    }
+
+    private static Instant earlier(Instant one, Instant other) {
+        return one.isBefore(other) ? one : other;
+    }
+
+    private void setPeriod(Cluster cluster) {
+        Duration period = ProtoTimes.duration(cluster.getSpec().getDispatcher().getHeartbeatPeriod());
+        // A shorter one is between nodes and their managers. That a manager is gone takes a node as long to notice.
+        heartbeatPeriod = period.compareTo(HEARTBEAT_PERIOD_DEFAULT) > 0 ? period : HEARTBEAT_PERIOD_DEFAULT;
+    }
+
+    private static boolean isDown(Node node) {
+        return node.getStatus().getState() == NodeStatus.State.DOWN;
+    }
+
+    private static boolean hasRegistered(Node node) {
+        return node.hasDescription();
+    }
+}

@@ -1,0 +1,24 @@
+package io.skep.control.command;
+
+import io.skep.control.access.CommandPolicy;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.store.ClusterState;
+import io.skep.wire.Command;
+
+/** Enforces access control on commands by turning a denial into a {@link CommandException}. */
+public final class CommandAuthorizer {
+    private CommandAuthorizer() {}
+
+    /**
+     * Lets a command pass, or does not.
+     *
+     * @throws CommandException NOT_FOUND when the caller may not know of the object, else PERMISSION_DENIED
+     */
+    public static void require(ClusterState state, Command command) {
+        CommandPolicy.Denial refusal = CommandPolicy.denial(state, command);
+        if (refusal != null) {
+            throw new CommandException(refusal.hidden() ? Code.NOT_FOUND : Code.PERMISSION_DENIED, refusal.text());
+        }
+    }
+}

@@ -1,0 +1,170 @@
+package io.skep.control.command;
+
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.CAConfig;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.UpdateAccess;
+import io.skep.wire.UpdateRegistry;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rejects commands that use a feature which not all managers support, and managers that do not support the features in
+ * use. Commands that turn a feature off or remove its objects are always accepted.
+ */
+public final class FeatureGate {
+    /** The kinds of {@code --allow} that level 2 knows. */
+    private static final Set<String> FIRST_GRANTS = Set.of(
+            "capability",
+            "config",
+            "device",
+            "environment",
+            "log-driver",
+            "mount",
+            "name",
+            "network",
+            "port",
+            "secret",
+            "volume");
+
+    private record Feature(String name, int level) {}
+
+    private FeatureGate() {}
+
+    /**
+     * Checks that all managers support a command.
+     *
+     * @param isSelf matches the calling manager, whose description may date from before its upgrade
+     * @throws CommandException naming the managers to upgrade
+     */
+    public static void require(ClusterState state, List<Member> members, Predicate<Member> isSelf, Command command) {
+        Feature feature = newFeature(state, command);
+        if (feature == null) {
+            return;
+        }
+        List<String> outdated = state.nodes().values().stream()
+                .filter(node ->
+                        NodeCapabilities.featureLevel(node) < feature.level() && isOtherManager(node, members, isSelf))
+                .map(node -> DisplayFormat.name(node) + " (level " + NodeCapabilities.featureLevel(node) + ")")
+                .sorted()
+                .toList();
+        if (!outdated.isEmpty()) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    feature.name() + " needs feature level " + feature.level() + " on all managers; upgrade Skep on "
+                            + String.join(", ", outdated) + ", or demote "
+                            + (outdated.size() == 1 ? "that node" : "those nodes"));
+        }
+    }
+
+    /** Checks a command on the leader, and returns the level that it raises the cluster to, or 0. */
+    static int admit(ClusterState state, Supplier<List<Member>> members, Command command) {
+        Feature feature = newFeature(state, command);
+        if (feature == null) {
+            return 0;
+        }
+        require(state, members.get(), Member::leader, command);
+        return feature.level();
+    }
+
+    static void record(Transaction transaction, int level) {
+        Cluster cluster = transaction.state().cluster();
+        if (cluster != null && level > cluster.getFeatureLevel()) {
+            transaction.put(
+                    Kind.CLUSTER, cluster.toBuilder().setFeatureLevel(level).build());
+        }
+    }
+
+    /** Returns why a node of that level cannot be a manager, or null if it can. */
+    public static @Nullable CommandException rejectManager(ClusterState state, String node, int level) {
+        int inUse = FeatureLevel.inUse(state);
+        return level >= inUse
+                ? null
+                : new CommandException(
+                        Code.FAILED_PRECONDITION,
+                        "node " + node + " cannot be a manager: it supports feature level " + level
+                                + ", and the cluster uses level " + inUse + "; upgrade Skep on that node first");
+    }
+
+    private static boolean isOtherManager(Node node, List<Member> members, Predicate<Member> isSelf) {
+        return members.stream()
+                .filter(member -> member.nodeId().equals(node.getId()))
+                .findAny()
+                .map(member -> !isSelf.test(member))
+                .orElseGet(() -> node.getSpec().getDesiredRole() == NodeRole.MANAGER);
+    }
+
+    /** Returns the feature of a command if it is above the level in use. */
+    private static @Nullable Feature newFeature(ClusterState state, Command command) {
+        // No default case: a new command does not compile until it has a level.
+        Feature feature = switch (command.getKindCase()) {
+            case UPDATE_ACCESS -> of(command.getUpdateAccess());
+            case UPDATE_REGISTRY -> of(command.getUpdateRegistry());
+            case UPDATE_CLUSTER ->
+                of(state.cluster(), command.getUpdateCluster().getSpec().getCaConfig());
+            case CREATE_SERVICE,
+                    UPDATE_SERVICE,
+                    REMOVE_SERVICE,
+                    UPDATE_NODE,
+                    REMOVE_NODE,
+                    CREATE_NETWORK,
+                    REMOVE_NETWORK,
+                    CREATE_SECRET,
+                    UPDATE_SECRET,
+                    REMOVE_SECRET,
+                    CREATE_CONFIG,
+                    UPDATE_CONFIG,
+                    REMOVE_CONFIG,
+                    ATTACH_NETWORK,
+                    DETACH_NETWORK,
+                    REGISTER_NODE,
+                    REPORT_SESSIONS,
+                    REPORT_TASK_STATUS,
+                    REQUEST_CERTIFICATE,
+                    CHANGE_MANAGER,
+                    COMPLETE_CERTIFICATE,
+                    INIT_CLUSTER,
+                    KIND_NOT_SET -> null;
+        };
+        return feature != null && feature.level() > FeatureLevel.inUse(state) ? feature : null;
+    }
+
+    private static @Nullable Feature of(UpdateAccess change) {
+        for (String allowed : change.getGrant().getAllowedList()) {
+            String kind = allowed.split(":", 2)[0];
+            if (!FIRST_GRANTS.contains(kind)) {
+                return new Feature("--allow " + kind, FeatureLevel.REPORTED);
+            }
+        }
+        return change.getEnabled() || change.hasGrant()
+                ? new Feature("access control", FeatureLevel.ACCESS_AND_REGISTRY)
+                : null;
+    }
+
+    private static @Nullable Feature of(UpdateRegistry change) {
+        return change.hasPut() || change.getSettings().getEnabled()
+                ? new Feature("the cluster registry", FeatureLevel.ACCESS_AND_REGISTRY)
+                : null;
+    }
+
+    private static @Nullable Feature of(@Nullable Cluster cluster, CAConfig wanted) {
+        boolean rotates = cluster != null
+                && (!wanted.getSigningCaKey().isEmpty()
+                        || wanted.getForceRotate() != cluster.getRootCa().getLastForcedRotation());
+        return rotates ? new Feature("CA rotation", FeatureLevel.ACCESS_AND_REGISTRY) : null;
+    }
+}

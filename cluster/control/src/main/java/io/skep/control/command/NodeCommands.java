@@ -1,0 +1,195 @@
+package io.skep.control.command;
+
+import com.google.protobuf.Timestamp;
+import io.skep.control.cluster.NodeCertificateExpiry;
+import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.CommandResults;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.BlacklistedCertificate;
+import io.skep.wire.Cluster;
+import io.skep.wire.CommandResult;
+import io.skep.wire.Node;
+import io.skep.wire.NodeDescription;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.RegisterNode;
+import io.skep.wire.RemoveNodeRequest;
+import io.skep.wire.Task;
+import io.skep.wire.UpdateNodeRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** Handles the commands that register, update, promote, demote and remove nodes. */
+final class NodeCommands {
+
+    private static final Duration BLACKLIST_KEPT_AFTER_EXPIRY = Duration.ofDays(7);
+
+    private final NodeLiveness liveness;
+    private final Supplier<List<Member>> members;
+
+    NodeCommands(NodeLiveness liveness, Supplier<List<Member>> members) {
+        this.liveness = liveness;
+        this.members = members;
+    }
+
+    CommandResult register(Transaction transaction, Instant now, RegisterNode command) {
+        Node node = transaction.state().nodes().get(command.getNodeId());
+        if (node == null) {
+            throw new CommandException(Code.UNKNOWN, "node " + command.getNodeId() + " not found");
+        }
+        Node.Builder registered = node.toBuilder()
+                .setStatus(NodeStatus.newBuilder()
+                        .setState(NodeStatus.State.READY)
+                        .setAddr(command.getAddress())
+                        .setMessage(command.getWithoutExecutor()));
+        NodeDescription.Builder description = command.getDescription().toBuilder();
+        if (!command.getWithoutExecutor().isEmpty()) {
+            description.getEngineBuilder().putLabels(Nodes.WITHOUT_EXECUTOR_LABEL, command.getWithoutExecutor());
+            registered.getSpecBuilder().setAvailability(NodeSpec.Availability.DRAIN);
+        } else if (!Nodes.withoutExecutor(node).isEmpty()) {
+            // It was drained because it ran no containers, and now it does.
+            registered.getSpecBuilder().setAvailability(NodeSpec.Availability.ACTIVE);
+        }
+        registered.setDescription(description);
+        Node after = registered.build();
+        liveness.registered(after, command.getManagerId(), now);
+        return CommandResults.of(after.equals(node) ? node : transaction.put(Kind.NODE, after));
+    }
+
+    CommandResult update(Transaction transaction, UpdateNodeRequest request) {
+        if (!request.hasSpec() || !request.hasNodeVersion()) {
+            throw Lookups.invalidArgument();
+        }
+        ClusterState state = transaction.state();
+        Node node = Lookups.require(state, Kind.NODE, request.getNodeId());
+        NodeSpec wanted = request.getSpec();
+        if (wanted.getAvailability() == NodeSpec.Availability.UNRECOGNIZED
+                || wanted.getDesiredRole() == NodeRole.UNRECOGNIZED) {
+            throw Lookups.invalidArgument();
+        }
+        String withoutExecutor = Nodes.withoutExecutor(node);
+        if (wanted.getAvailability() == NodeSpec.Availability.ACTIVE && !withoutExecutor.isEmpty()) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION, "node " + node.getId() + " cannot be set to active: " + withoutExecutor);
+        }
+        boolean wasManager = node.getSpec().getDesiredRole() == NodeRole.MANAGER;
+        boolean promoted = !wasManager && wanted.getDesiredRole() == NodeRole.MANAGER;
+        boolean demoted = wasManager && wanted.getDesiredRole() == NodeRole.WORKER;
+        if (promoted && !NodeCapabilities.isSkep(node)) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "node " + node.getId() + " cannot be promoted: it runs " + engineName(node)
+                            + ", and only Skep nodes can be managers of this swarm");
+        }
+        CommandException outdated = promoted
+                ? FeatureGate.rejectManager(state, DisplayFormat.name(node), NodeCapabilities.featureLevel(node))
+                : null;
+        if (outdated != null) {
+            throw outdated;
+        }
+        if (demoted) {
+            requireQuorumWithout(state, node);
+        }
+        Lookups.requireVersion(Kind.NODE, node, true, request.getNodeVersion());
+        Node.Builder updated = node.toBuilder()
+                .setSpec(wanted.toBuilder().setMembership(node.getSpec().getMembership()));
+        // A demoted manager stays one until it has left the quorum.
+        if (wanted.getDesiredRole() == NodeRole.MANAGER) {
+            updated.setRole(NodeRole.MANAGER);
+        }
+        return CommandResults.of(transaction.put(Kind.NODE, updated.build()));
+    }
+
+    private static String engineName(Node node) {
+        String version = node.getDescription().getEngine().getEngineVersion();
+        return version.isEmpty() ? "an engine that has not registered yet" : "Docker Engine " + version;
+    }
+
+    /**
+     * Refuses to demote a manager without whom those that are there would be no majority. One that was promoted and
+     * takes no part yet is no help, and it may never do; one that is about to go is none either.
+     */
+    private void requireQuorumWithout(ClusterState state, Node node) {
+        if (managers(state) == 1) {
+            throw new CommandException(Code.FAILED_PRECONDITION, "attempting to demote the last manager of the swarm");
+        }
+        List<Member> voters = members.get().stream().filter(Member::voter).toList();
+        if (voters.stream().noneMatch(each -> each.nodeId().equals(node.getId()))) {
+            return;
+        }
+        List<Member> rest = voters.stream()
+                .filter(each -> !each.nodeId().equals(node.getId()) && remainsManager(state, each))
+                .toList();
+        long there =
+                rest.stream().filter(each -> each.reachable() || each.leader()).count();
+        if (there <= rest.size() / 2) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "can't remove member from the raft: this would result in a loss of quorum");
+        }
+    }
+
+    private static boolean remainsManager(ClusterState state, Member member) {
+        Node node = state.nodes().get(member.nodeId());
+        return node == null || node.getSpec().getDesiredRole() == NodeRole.MANAGER;
+    }
+
+    private static long managers(ClusterState state) {
+        return state.nodes().values().stream()
+                .filter(node -> node.getSpec().getDesiredRole() == NodeRole.MANAGER)
+                .count();
+    }
+
+    CommandResult remove(Transaction transaction, Instant now, RemoveNodeRequest request) {
+        ClusterState state = transaction.state();
+        Node node = Lookups.require(state, Kind.NODE, request.getNodeId());
+        String id = node.getId();
+        if (members.get().stream().anyMatch(member -> member.nodeId().equals(id))) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "node " + id + " is a cluster manager and is a member of the raft cluster."
+                            + " It must be demoted to worker before removal");
+        }
+        if (!request.getForce() && node.getStatus().getState() == NodeStatus.State.READY) {
+            throw new CommandException(Code.FAILED_PRECONDITION, "node " + id + " is not down and can't be removed");
+        }
+        blacklist(transaction, node, now);
+        for (Task task : state.tasksOfNode(id)) {
+            if (!TaskStates.isTerminal(task)) {
+                transaction.put(
+                        Kind.TASK, NodeLiveness.orphaned(task, now, "the task's node was removed from the swarm"));
+            }
+        }
+        transaction.remove(Kind.NODE, id);
+        return CommandResults.ofId(id);
+    }
+
+    private static void blacklist(Transaction transaction, Node node, Instant now) {
+        Cluster cluster = Lookups.requireCluster(transaction.state());
+        Cluster.Builder updated = cluster.toBuilder();
+        cluster.getBlacklistedCertificatesMap().forEach((id, entry) -> {
+            if (now.isAfter(ProtoTimes.instant(entry.getExpiry()).plus(BLACKLIST_KEPT_AFTER_EXPIRY))) {
+                updated.removeBlacklistedCertificates(id);
+            }
+        });
+        Timestamp expiry = ProtoTimes.timestamp(NodeCertificateExpiry.of(node, cluster, now));
+        updated.putBlacklistedCertificates(
+                node.getId(),
+                BlacklistedCertificate.newBuilder().setExpiry(expiry).build());
+        transaction.put(Kind.CLUSTER, updated.build());
+    }
+}

@@ -1,0 +1,106 @@
+package io.skep.control.command;
+
+import com.google.protobuf.Timestamp;
+import io.skep.control.model.CommandResults;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.CommandResult;
+import io.skep.wire.ReportTaskStatus;
+import io.skep.wire.ReportTaskStatus.NodeReport;
+import io.skep.wire.ReportTaskStatus.TaskStatusUpdate;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Applies the task status updates that nodes report. */
+final class TaskStatusCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(TaskStatusCommands.class);
+    private static final int SHARED_LENGTH_MAX = 64;
+    private static final int SHARED_MAX = 1000;
+
+    /** What many statuses say in the same words, so that a million tasks do not keep a million copies. */
+    private final Map<String, String> shared = new HashMap<>();
+
+    /**
+     * Takes over each status that is not behind the known one; a terminal state is final. Tasks that are gone are no
+     * error. A node that reports about another's task is not heard at all: the manager that took the report refuses
+     * such a one, unless the task moved in the same moment.
+     */
+    CommandResult apply(Transaction transaction, Instant now, ReportTaskStatus report) {
+        Timestamp appliedAt = ProtoTimes.timestamp(now);
+        String manager = intern(report.getManagerId());
+        for (NodeReport node : report.getNodesList()) {
+            if (reportsOwnTasks(transaction, node)) {
+                apply(transaction, appliedAt, manager, node);
+            }
+        }
+        return CommandResults.empty();
+    }
+
+    private static boolean reportsOwnTasks(Transaction transaction, NodeReport node) {
+        for (TaskStatusUpdate update : node.getUpdatesList()) {
+            Task task = transaction.state().tasks().get(update.getTaskId());
+            if (task != null && !task.getNodeId().equals(node.getNodeId())) {
+                LOG.warn(
+                        "control: ignoring status report for a task that is"
+                                + " assigned to another node: node.id={} task.id={}",
+                        node.getNodeId(),
+                        task.getId());
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void apply(Transaction transaction, Timestamp appliedAt, String manager, NodeReport node) {
+        for (TaskStatusUpdate update : node.getUpdatesList()) {
+            Task task = transaction.state().tasks().get(update.getTaskId());
+            if (task == null || !update.hasStatus()) {
+                continue;
+            }
+            TaskStatus status = update.getStatus();
+            boolean known = TaskState.forNumber(status.getStateValue()) != null;
+            boolean behind = status.getStateValue() < task.getStatus().getStateValue();
+            boolean ahead = status.getStateValue() > task.getStatus().getStateValue();
+            // A node that lost its memory reports a task as failed that has completed meanwhile.
+            boolean endsAgain = ahead && TaskStates.isTerminal(task);
+            if (!known || behind || endsAgain || (!ahead && isSame(status, task.getStatus()))) {
+                continue;
+            }
+            transaction.put(
+                    Kind.TASK,
+                    task.toBuilder()
+                            .setStatus(status.toBuilder()
+                                    .setMessage(intern(status.getMessage()))
+                                    .setAppliedBy(manager)
+                                    .setAppliedAt(appliedAt))
+                            .build());
+        }
+    }
+
+    private String intern(String words) {
+        if (words.length() > SHARED_LENGTH_MAX) {
+            return words;
+        }
+        if (shared.size() >= SHARED_MAX) {
+            shared.clear();
+        }
+        String known = shared.putIfAbsent(words, words);
+        return known == null ? words : known;
+    }
+
+    private static boolean isSame(TaskStatus reported, TaskStatus stored) {
+        return reported.toBuilder()
+                .clearAppliedBy()
+                .clearAppliedAt()
+                .build()
+                .equals(stored.toBuilder().clearAppliedBy().clearAppliedAt().build());
+    }
+}

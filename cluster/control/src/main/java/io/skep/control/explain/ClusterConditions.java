@@ -1,0 +1,142 @@
+package io.skep.control.explain;
+
+import io.skep.common.NodeCondition;
+import io.skep.control.allocator.CidrBlock;
+import io.skep.control.allocator.HostSubnets;
+import io.skep.control.command.NetworkCommands;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.EngineVersion;
+import io.skep.store.ClusterState;
+import io.skep.wire.Network;
+import io.skep.wire.NetworkAttachment;
+import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
+import io.skep.wire.PortConfig;
+import io.skep.wire.Service;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Collects node conditions on a manager: those that Skep nodes report, and those derived from the cluster state for
+ * Docker Engines and older Skep nodes, which report none.
+ */
+public final class ClusterConditions {
+    /** Conditions that break the routing mesh on a node, whether or not it runs a task of the service. */
+    private static final Set<String> ROUTING_MESH_CONDITIONS = Set.of(
+            NodeCondition.Type.ADDRESS.id(),
+            NodeCondition.Type.DATA_PATH.id(),
+            NodeCondition.Type.REPAIR_FAILED.id(),
+            NodeCondition.Type.SUBNET_COLLISION.id());
+
+    /** The Docker Engine releases that derive IPsec SPIs differently from all others. */
+    private static final Pattern INCOMPATIBLE_IPSEC =
+            Pattern.compile("25\\.0\\.1[34]|28\\.2\\.2|29\\.[01]\\.[0-9]+|29\\.2\\.0");
+
+    private ClusterConditions() {}
+
+    /**
+     * Returns the conditions of a node, without those about networks that the caller may not see.
+     *
+     * @param visible the state as the caller may see it
+     */
+    public static List<NodeConditionReport> of(ClusterState visible, Node node) {
+        List<NodeConditionReport> conditions =
+                new ArrayList<>(node.getDescription().getConditionsList());
+        boolean reports = node.getDescription().getFeatureLevel() != 0;
+        for (NetworkAttachment attachment : reports ? List.<NetworkAttachment>of() : node.getAttachmentsList()) {
+            Network network = attachment.getNetwork();
+            conditions.addAll(collisions(network, HostSubnets.of(node)));
+            if (network.getSpec().getDriverConfig().containsOptions("encrypted") && hasOtherIpsec(node)) {
+                conditions.add(report(
+                        NodeCondition.Type.DATA_PATH,
+                        nameOf(network),
+                        "Docker Engine " + EngineVersion.of(node) + " cannot exchange traffic with other versions on"
+                                + " encrypted network " + nameOf(network)
+                                + ", because it derives IPsec SPIs differently",
+                        "upgrade Docker Engine on this node to 29.2.1 or newer"));
+            }
+        }
+        conditions.removeIf(condition -> condition.getType().equals(NodeCondition.Type.SUBNET_COLLISION.id())
+                && visible.networks().byName(condition.getSubject()) == null);
+        return conditions;
+    }
+
+    /** Returns the subnet collisions between the overlay networks that a node is attached to and its own routes. */
+    public static List<NodeConditionReport> collisions(Node node) {
+        List<CidrBlock> routes = HostSubnets.of(node);
+        return node.getAttachmentsList().stream()
+                .flatMap(attachment -> collisions(attachment.getNetwork(), routes).stream())
+                .toList();
+    }
+
+    private static List<NodeConditionReport> collisions(Network network, List<CidrBlock> routes) {
+        for (var config : network.getIpam().getConfigsList()) {
+            CidrBlock subnet = CidrBlock.parse(config.getSubnet());
+            for (CidrBlock route : routes) {
+                if (route.overlaps(subnet)) {
+                    return List.of(collision(network, subnet, route));
+                }
+            }
+        }
+        return List.of();
+    }
+
+    private static NodeConditionReport collision(Network network, CidrBlock subnet, CidrBlock route) {
+        String name = DisplayFormat.shellQuote(nameOf(network));
+        boolean ingress = network.getSpec().getIngress();
+        return report(
+                NodeCondition.Type.SUBNET_COLLISION,
+                nameOf(network),
+                "subnet " + subnet + " of network " + nameOf(network) + " overlaps the host's network " + route
+                        + ", so "
+                        + (ingress
+                                ? "clients there get no response from published ports"
+                                : "its containers cannot reach hosts there"),
+                "remove the services that " + (ingress ? "publish ports" : "use the network")
+                        + ", create the network again with a free subnet, and deploy them again\ndocker network rm "
+                        + name + "\ndocker network create --driver overlay " + (ingress ? "--ingress " : "") + name);
+    }
+
+    private static boolean hasOtherIpsec(Node node) {
+        EngineVersion version = EngineVersion.of(node);
+        return version != null && INCOMPATIBLE_IPSEC.matcher(version.toString()).matches();
+    }
+
+    /** Returns the conditions of a node that may keep a service from working. */
+    static List<NodeConditionReport> affecting(ClusterState visible, Node node, Service service, boolean hasTask) {
+        List<PortConfig> ports = service.getEndpoint().getPortsList();
+        boolean usesMesh = ports.stream().anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS);
+        return of(visible, node).stream()
+                .filter(condition -> {
+                    if (condition.getType().equals(NodeCondition.Type.PORT_CONFLICT.id())) {
+                        return ports.stream().anyMatch(port -> subject(port).equals(condition.getSubject()));
+                    }
+                    if (condition.getType().equals(NodeCondition.Type.SUBNET_COLLISION.id())) {
+                        Network network = visible.networks().byName(condition.getSubject());
+                        return network != null && NetworkCommands.uses(service, network, visible);
+                    }
+                    return hasTask || (usesMesh && ROUTING_MESH_CONDITIONS.contains(condition.getType()));
+                })
+                .toList();
+    }
+
+    private static String subject(PortConfig port) {
+        return port.getPublishedPort() + "/" + port.getProtocol().name().toLowerCase(Locale.ROOT);
+    }
+
+    private static String nameOf(Network network) {
+        return network.getSpec().getAnnotations().getName();
+    }
+
+    private static NodeConditionReport report(NodeCondition.Type type, String subject, String message, String fix) {
+        return NodeConditionReport.newBuilder()
+                .setType(type.id())
+                .setSubject(subject)
+                .setMessage(message)
+                .setFix(fix)
+                .build();
+    }
+}

@@ -1,0 +1,341 @@
+package io.skep.control.explain;
+
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.TaskStates;
+import io.skep.control.orchestrator.RestartSupervisor;
+import io.skep.control.orchestrator.SlotKey;
+import io.skep.control.orchestrator.Slots;
+import io.skep.control.scheduler.Scheduler;
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.UpdateStatus.UpdateState;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Explains why tasks are pending, rescheduled, restarted or rejected, and suggests fixes. Backs {@code skep why}.
+ *
+ * <p>It has no decision logic of its own. It builds a scheduler and a restart supervisor from the state, as a new
+ * leader does, and queries them. An explanation therefore costs as much as a leader change: one pass over all tasks.
+ */
+public final class Explainer {
+    private final ClusterState state;
+    private final ClusterState visible;
+    private final Slots slots;
+    private final Scheduler scheduler;
+    private final TaskExplainer taskExplainer;
+
+    /**
+     * Makes one for a moment.
+     *
+     * @param state of any manager, whole, as it decides why something is so
+     * @param seen what of it may be named to who asks
+     */
+    public Explainer(ClusterState state, ClusterState seen, Instant now) {
+        this.state = state;
+        this.visible = seen;
+        this.slots = new Slots(state, new NoIds());
+        this.scheduler = new Scheduler(state, now);
+        this.taskExplainer = new TaskExplainer(state, seen, now, slots, new RestartSupervisor(state, slots), scheduler);
+    }
+
+    /** Returns the newest task whose name, without its id, is this one, or null. */
+    public static @Nullable Task newestTaskNamed(ClusterState state, String name) {
+        return state.tasks().values().stream()
+                .filter(task -> DisplayFormat.name(task).equals(name))
+                .max(Comparator.comparing(TaskStates::createdAt).thenComparing(Task::getId))
+                .orElse(null);
+    }
+
+    /** Placeholder ID source: explaining never creates an object. */
+    private static final class NoIds implements IdSource {
+        @Override
+        public String nextId() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public byte[] randomBytes(int count) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public int nextInt(int bound) {
+            throw new UnsupportedOperationException();
+        }
+    }
+
+    /** Explains how a service stands. */
+    public Explanation explain(Service service) {
+        FindingCollector findings = new FindingCollector();
+        addUpdate(service, findings);
+        List<Task> newest = newest(service);
+        int running = 0;
+        int done = 0;
+        for (Task task : newest) {
+            running += taskExplainer.isRunning(task) ? 1 : 0;
+            boolean complete = task.getStatus().getState() == TaskState.COMPLETE;
+            done += complete ? 1 : 0;
+            if (!(complete && TaskStates.isJob(service)) && isNotable(service, task)) {
+                findings.add(DisplayFormat.name(task), taskExplainer.explainCurrent(service, task));
+            }
+        }
+        if (TaskStates.isGlobal(service)) {
+            addSkippedNodes(service, newest, findings);
+        }
+        int conditions = addConditions(service, newest, findings);
+        return new Explanation(
+                "service",
+                service.getId(),
+                DisplayFormat.serviceName(service),
+                summary(service, running, done, newest.size()) + conditionCount(conditions),
+                findings.list());
+    }
+
+    /** Adds the node conditions that may keep a service from working, and returns their number. */
+    private int addConditions(Service service, List<Task> tasks, FindingCollector findings) {
+        Set<String> nodeIds = tasks.stream().map(Task::getNodeId).collect(Collectors.toSet());
+        // Any node may be the one that a pending task waits for.
+        boolean pending = nodeIds.contains("");
+        int count = 0;
+        for (Node node : visible.nodes().values()) {
+            boolean hasTask = pending || nodeIds.contains(node.getId());
+            count += addConditions(node, ClusterConditions.affecting(visible, node, service, hasTask), findings);
+        }
+        return count;
+    }
+
+    private static int addConditions(Node node, List<NodeConditionReport> conditions, FindingCollector findings) {
+        boolean current = node.getStatus().getState() == NodeStatus.State.READY;
+        for (NodeConditionReport condition : conditions) {
+            List<String> fix = condition.getFix().lines().toList();
+            List<Hint> hints = new ArrayList<>();
+            if (!fix.isEmpty()) {
+                hints.add(new Hint(fix.getFirst(), String.join("\n", fix.subList(1, fix.size()))));
+            }
+            findings.add(
+                    "node " + DisplayFormat.name(node),
+                    new Diagnosis((current ? "" : "last reported: ") + condition.getMessage(), List.of(), hints));
+        }
+        return conditions.size();
+    }
+
+    private static String conditionCount(int count) {
+        return count == 0
+                ? ""
+                : "; " + count + (count == 1 ? " node condition needs" : " node conditions need") + " attention";
+    }
+
+    /** Returns the newest task of each slot that is to be there. */
+    private List<Task> newest(Service service) {
+        List<Task> newest = new ArrayList<>();
+        for (SlotKey key : slots.of(service.getId())) {
+            Task last = slots.tasks(state, key).getLast();
+            boolean present = !TaskStates.isJob(service)
+                    || last.getJobIteration().equals(service.getJobStatus().getJobIteration());
+            if (present && (TaskStates.isDesired(last) || TaskExplainer.failed(last))) {
+                newest.add(last);
+            }
+        }
+        newest.sort((one, other) -> Long.compareUnsigned(one.getSlot(), other.getSlot()));
+        return newest;
+    }
+
+    /** A task that runs is worth a word when it did not always run there. */
+    private boolean isNotable(Service service, Task task) {
+        Task before = taskExplainer.predecessor(service, task);
+        return !taskExplainer.isRunning(task)
+                || (before != null
+                        && TaskStates.sameVersion(before, task)
+                        && (TaskExplainer.failed(before) || !before.getNodeId().equals(task.getNodeId())));
+    }
+
+    private static String summary(Service service, int running, int done, int tasks) {
+        if (service.getSpec().hasReplicatedJob()) {
+            long total = service.getSpec().getReplicatedJob().getTotalCompletions();
+            return done >= total
+                    ? "job completed: " + total + "/" + total + " tasks completed"
+                    : done + "/" + total + " tasks completed, " + running + " running";
+        }
+        if (service.getSpec().hasGlobalJob()) {
+            return "job completed on " + done + "/" + tasks + " nodes";
+        }
+        if (service.getSpec().hasGlobal()) {
+            return running == tasks
+                    ? "running on all eligible nodes (" + tasks + ")"
+                    : "running on " + running + "/" + tasks + " eligible nodes";
+        }
+        long wanted = service.getSpec().getReplicated().getReplicas();
+        if (wanted == 0) {
+            return "no tasks: the service is scaled to 0";
+        }
+        return running + "/" + wanted + " tasks running";
+    }
+
+    private static void addUpdate(Service service, FindingCollector findings) {
+        UpdateState update = service.getUpdateStatus().getState();
+        String name = DisplayFormat.shellQuote(DisplayFormat.serviceName(service));
+        if (update == UpdateState.PAUSED || update == UpdateState.ROLLBACK_PAUSED) {
+            findings.add(
+                    DisplayFormat.serviceName(service),
+                    Diagnosis.of(
+                            service.getUpdateStatus().getMessage(),
+                            new Hint("roll back to the previous spec", "docker service rollback " + name),
+                            new Hint("resume the update", "docker service update " + name)));
+        } else if (update == UpdateState.ROLLBACK_STARTED || update == UpdateState.ROLLBACK_COMPLETED) {
+            findings.add(
+                    DisplayFormat.serviceName(service),
+                    Diagnosis.of(service.getUpdateStatus().getMessage()));
+        }
+    }
+
+    /** Says why nodes have no task of a global service. */
+    private void addSkippedNodes(Service service, List<Task> tasks, FindingCollector findings) {
+        PlacementExplainer words = new PlacementExplainer(state, visible, DisplayFormat.serviceName(service));
+        Map<List<String>, List<String>> names = new LinkedHashMap<>();
+        scheduler.forEachNode(sample(service), (load, filters, ofService) -> {
+            Node node = load.node();
+            if (node != null
+                    && tasks.stream().noneMatch(task -> task.getNodeId().equals(node.getId()))) {
+                List<String> reasons = words.reasons(load, filters, ofService);
+                if (!reasons.isEmpty()) {
+                    names.computeIfAbsent(reasons, key -> new ArrayList<>()).add(words.nameOf(node));
+                }
+            }
+        });
+        if (!names.isEmpty()) {
+            findings.add(
+                    DisplayFormat.serviceName(service),
+                    new Diagnosis("not scheduled on these nodes", FindingCollector.groupByReasons(names), List.of()));
+        }
+    }
+
+    /** Returns a task as the service would get one next. */
+    private Task sample(Service service) {
+        Task.Builder task = Task.newBuilder()
+                .setServiceId(service.getId())
+                .setServiceAnnotations(service.getSpec().getAnnotations())
+                .setSpec(service.getSpec().getTask())
+                .setEndpoint(service.getEndpoint());
+        for (Task known : state.tasksOfService(service.getId())) {
+            return task.addAllNetworks(known.getNetworksList()).build();
+        }
+        return task.build();
+    }
+
+    /** Explains how a task stands, or how it came to its end. */
+    public Explanation explain(Task task) {
+        FindingCollector findings = new FindingCollector();
+        Service service = state.services().get(task.getServiceId());
+        String name = DisplayFormat.name(task);
+        String summary;
+        if (service == null) {
+            summary = "does not belong to a service"
+                    + (task.getNodeId().isEmpty() ? "" : "; assigned to " + taskExplainer.nodeOf(task));
+        } else {
+            Task next = taskExplainer.successor(service, task);
+            if (next == null) {
+                Diagnosis said = taskExplainer.explainCurrent(service, task);
+                summary = said.text();
+                if (!said.rejections().isEmpty() || !said.hints().isEmpty()) {
+                    findings.add(name, said);
+                }
+            } else {
+                summary = taskExplainer.describeTermination(task, next)
+                        + (task.getNodeId().isEmpty() ? "" : "; it was assigned to " + taskExplainer.nodeOf(task));
+                findings.add(name, new Diagnosis("replaced by task " + next.getId(), List.of(), List.of()));
+                findings.add(name, taskExplainer.explainCurrent(service, next));
+            }
+        }
+        if (service != null && !TaskStates.isTerminal(task)) {
+            summary += conditionCount(addConditions(service, List.of(task), findings));
+        }
+        return new Explanation("task", task.getId(), name, summary, findings.list());
+    }
+
+    /** Explains how a node stands, and why it does not have what runs elsewhere. */
+    public Explanation explain(Node node) {
+        FindingCollector findings = new FindingCollector();
+        String name = DisplayFormat.name(node);
+        boolean ready = node.getStatus().getState() == NodeStatus.State.READY;
+        boolean available = ready && node.getSpec().getAvailability() == Availability.ACTIVE;
+        int conditions = addConditions(node, ClusterConditions.of(visible, node), findings);
+        int running = 0;
+        for (Task task : visible.tasksOfNode(node.getId())) {
+            running += taskExplainer.isRunning(task) ? 1 : 0;
+            Service service = state.services().get(task.getServiceId());
+            Task next = service == null ? null : taskExplainer.successor(service, task);
+            if (next != null && !next.getNodeId().equals(node.getId()) && TaskStates.sameVersion(task, next)) {
+                findings.add(DisplayFormat.name(task), Diagnosis.of(taskExplainer.describeTermination(task, next)));
+            }
+        }
+        String summary = (available ? "node is ready and active" : PlacementExplainer.unavailable(node))
+                + (running == 0
+                        ? "; no tasks running"
+                        : "; " + running + (running == 1 ? " task" : " tasks") + " running");
+        if (available) {
+            addServices(node, running, findings);
+        } else if (ready) {
+            findings.add(name, Diagnosis.of("does not accept new tasks", PlacementExplainer.activateHint(node)));
+        } else {
+            findings.add(
+                    name,
+                    Diagnosis.of(
+                            "no manager receives its heartbeats",
+                            new Hint(
+                                    "on that node, check that the daemon is running"
+                                            + " and can reach a manager on port 2377",
+                                    "docker info")));
+        }
+        return new Explanation("node", node.getId(), name, summary + conditionCount(conditions), findings.list());
+    }
+
+    /** Says which services cannot have a task on the node, and which could. */
+    private void addServices(Node node, int running, FindingCollector findings) {
+        Map<List<String>, List<String>> names = new LinkedHashMap<>();
+        for (Service service : visible.services().values()) {
+            boolean there = state.tasksOfService(service.getId()).stream()
+                    .anyMatch(task -> task.getNodeId().equals(node.getId()) && TaskStates.isDesired(task));
+            if (!there && !TaskStates.isJob(service)) {
+                String name = DisplayFormat.serviceName(service);
+                PlacementExplainer words = new PlacementExplainer(state, visible, name);
+                scheduler.visitNode(sample(service), node.getId(), (load, filters, ofService) -> {
+                    List<String> reasons = words.reasons(load, filters, ofService);
+                    if (!reasons.isEmpty()) {
+                        names.computeIfAbsent(reasons, key -> new ArrayList<>()).add(name);
+                    } else if (running == 0) {
+                        findings.add(
+                                name,
+                                Diagnosis.of(
+                                        "could run on this node, but running tasks are"
+                                                + " not rebalanced when a node becomes available",
+                                        new Hint(
+                                                "rebalance the service (restarts its tasks)",
+                                                "docker service update --force SERVICE")));
+                    }
+                });
+            }
+        }
+        if (!names.isEmpty()) {
+            findings.add(
+                    DisplayFormat.name(node),
+                    new Diagnosis("cannot run these services", FindingCollector.groupByReasons(names), List.of()));
+        }
+    }
+}

@@ -1,0 +1,382 @@
+package io.skep.control.explain;
+
+import io.skep.common.EditDistance;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.model.Constraint;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.scheduler.NodeFilter;
+import io.skep.control.scheduler.NodeFilters;
+import io.skep.control.scheduler.NodeLoad;
+import io.skep.control.scheduler.NodeRequirement;
+import io.skep.control.scheduler.Scheduler;
+import io.skep.control.scheduler.TaskFeature;
+import io.skep.store.ClusterState;
+import io.skep.wire.GenericResource;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.PlatformOrBuilder;
+import io.skep.wire.Resources;
+import io.skep.wire.Task;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/**
+ * Describes why a node fails the {@link NodeFilters} for a task, and suggests fixes.
+ *
+ * <p>The filters alone decide whether a node passes; this class only describes the values that they compared.
+ */
+final class PlacementExplainer {
+    /** A constraint is mistyped rather than meant otherwise when so many characters differ from one that exists. */
+    private static final int TYPING_ERRORS_MAX = 2;
+
+    private static final int VALUES_MAX = 5;
+    private static final List<String> KEYS = List.of(
+            "node.id",
+            "node.hostname",
+            "node.role",
+            "node.ip",
+            "node.platform.os",
+            "node.platform.arch",
+            Constraint.NODE_LABELS,
+            Constraint.ENGINE_LABELS);
+
+    private final ClusterState state;
+    private final ClusterState visible;
+    private final String service;
+
+    /**
+     * Makes the words for the tasks of a service.
+     *
+     * @param seen what of the state may be named: of other nodes nothing is told but that they do not do
+     * @param service its name, for commands
+     */
+    PlacementExplainer(ClusterState state, ClusterState seen, String service) {
+        this.state = state;
+        this.visible = seen;
+        this.service = DisplayFormat.shellQuote(service);
+    }
+
+    /** Returns the name of a node, or the empty string when it is not to be named. */
+    String nameOf(Node node) {
+        return isVisible(node) ? DisplayFormat.name(node) : "";
+    }
+
+    private boolean isVisible(Node node) {
+        return visible.nodes().get(node.getId()) != null;
+    }
+
+    /** Returns the reasons of a node; none if it takes the task. */
+    List<String> reasons(NodeLoad load, NodeFilters filters, int ofService) {
+        return filters.rejections(load, ofService).stream()
+                .map(filter -> text(filter, load, filters, ofService))
+                .toList();
+    }
+
+    private String text(NodeFilter filter, NodeLoad load, NodeFilters filters, int ofService) {
+        Node node = load.node();
+        if (node == null) {
+            return "node was removed";
+        }
+        return switch (filter) {
+            case READY -> isVisible(node) ? unavailable(node) : "node is not available for new tasks";
+            case RESOURCES -> isVisible(node) ? shortage(load, node, filters.reserved()) : "insufficient resources";
+            case PLUGIN -> plugin(node, filters.requirement());
+            case CONSTRAINT -> unmet(node, filters.requirement().constraints());
+            case PLATFORM ->
+                "unsupported platform " + platform(node.getDescription().getPlatform());
+            case FEATURE -> {
+                TaskFeature missing = filters.requirement().missingFeature(node);
+                yield missing == null ? "" : "engine version too old: " + missing.requirement();
+            }
+            case HOST_PORT -> portConflicts(node, filters.hostPorts());
+            case MAX_REPLICAS ->
+                "max replicas per node reached (" + ofService + (ofService == 1 ? " task)" : " tasks)");
+            case VOLUMES -> "cluster (CSI) volumes are not supported";
+        };
+    }
+
+    static String unavailable(Node node) {
+        String state = switch (node.getStatus().getState()) {
+            case READY -> "";
+            case DOWN -> "node is down";
+            case DISCONNECTED -> "node is disconnected";
+            default -> "node has not reconnected to a manager yet";
+        };
+        if (state.isEmpty()) {
+            return node.getSpec().getAvailability() == Availability.DRAIN ? "node is drained" : "node is paused";
+        }
+        String message = node.getStatus().getMessage();
+        return message.isEmpty() ? state : state + " (" + message + ")";
+    }
+
+    private static String shortage(NodeLoad load, Node node, Resources reserved) {
+        List<String> missing = new ArrayList<>();
+        Resources all = node.getDescription().getResources();
+        if (reserved.getMemoryBytes() > load.freeMemoryBytes()) {
+            missing.add(shortage(
+                    "memory",
+                    DisplayFormat.bytes(reserved.getMemoryBytes()),
+                    DisplayFormat.bytes(load.freeMemoryBytes()),
+                    DisplayFormat.bytes(all.getMemoryBytes())));
+        }
+        if (reserved.getNanoCpus() > load.freeNanoCpus()) {
+            missing.add(shortage(
+                    "CPUs",
+                    DisplayFormat.cpus(reserved.getNanoCpus()),
+                    DisplayFormat.cpus(load.freeNanoCpus()),
+                    DisplayFormat.cpus(all.getNanoCpus())));
+        }
+        for (GenericResource generic : reserved.getGenericList()) {
+            if (load.claim(Resources.newBuilder().addGeneric(generic).build()) == null) {
+                missing.add("insufficient generic resource " + kind(generic));
+            }
+        }
+        // Each kind alone would do where two entries name the same one.
+        return missing.isEmpty() ? "insufficient resources" : String.join(", ", missing);
+    }
+
+    private static String shortage(String resource, String needed, String free, String all) {
+        return "insufficient " + resource + ": needs " + needed + ", "
+                + (free.equals(all) ? "node has " + all : free + " of " + all + " unreserved");
+    }
+
+    private static String kind(GenericResource generic) {
+        return generic.hasNamedResourceSpec()
+                ? generic.getNamedResourceSpec().getKind() + "="
+                        + generic.getNamedResourceSpec().getValue()
+                : generic.getDiscreteResourceSpec().getKind();
+    }
+
+    private static String plugin(Node node, NodeRequirement requirement) {
+        NodeRequirement.Plugin missing = requirement.missingPlugin(node);
+        return missing == null
+                ? ""
+                : "missing " + missing.type().toLowerCase(Locale.ROOT) + " plugin " + missing.name();
+    }
+
+    private String unmet(Node node, List<Constraint> constraints) {
+        List<String> unmet = new ArrayList<>();
+        for (Constraint constraint : constraints) {
+            if (!constraint.matches(node)) {
+                unmet.add(unmet(node, constraint));
+            }
+        }
+        return String.join(", ", unmet);
+    }
+
+    private String unmet(Node node, Constraint constraint) {
+        String key = constraint.key();
+        String label = Constraint.label(key, node);
+        if (label == null || !constraint.equal() || !isVisible(node)) {
+            return "constraint " + constraint.text() + " not satisfied";
+        }
+        String name = key.substring(key.indexOf(".labels.") + ".labels.".length());
+        return label.isEmpty()
+                ? "missing label " + name
+                : "label " + name + " is " + label + ", not " + constraint.value();
+    }
+
+    private static String platform(PlatformOrBuilder platform) {
+        return platform.getOs() + "/" + platform.getArchitecture();
+    }
+
+    private String portConflicts(Node node, List<NodeLoad.Port> wanted) {
+        List<String> taken = new ArrayList<>();
+        for (Task task : state.tasksOfNode(node.getId())) {
+            if (Scheduler.usesNodeResources(task)) {
+                for (NodeLoad.Port port : NodeLoad.hostPorts(task)) {
+                    if (wanted.contains(port)) {
+                        taken.add("port " + port.number() + " is already in use by "
+                                + (visible.tasks().get(task.getId()) == null
+                                        ? "another task"
+                                        : DisplayFormat.name(task)));
+                    }
+                }
+            }
+        }
+        return String.join(", ", taken);
+    }
+
+    /** Returns what would help a task, where that filter turned nodes down. */
+    List<Hint> hints(NodeFilter filter, NodeFilters filters, Collection<Node> rejected, Task task) {
+        Node first = rejected.iterator().next();
+        return switch (filter) {
+            case READY -> availability(rejected);
+            case RESOURCES -> List.of(new Hint("lower the resource reservation", reservation(filters.reserved())));
+            case PLUGIN -> List.of(new Hint("install the plugin on a node, or use a driver that is installed", ""));
+            case CONSTRAINT -> constraints(filters.requirement().constraints(), task, first);
+            case PLATFORM ->
+                List.of(new Hint(
+                        "use an image for " + platform(first.getDescription().getPlatform()) + "; this image supports "
+                                + String.join(
+                                        ", ",
+                                        filters.requirement().platforms().stream()
+                                                .map(PlacementExplainer::platform)
+                                                .toList()),
+                        ""));
+            case FEATURE -> List.of(new Hint("upgrade a node, or remove the option from the service", ""));
+            case HOST_PORT ->
+                List.of(new Hint("publish a different port, or publish through the routing mesh (mode=ingress)", ""));
+            case MAX_REPLICAS ->
+                List.of(new Hint(
+                        "allow more replicas per node",
+                        "docker service update --replicas-max-per-node " + (filters.maxReplicas() + 1) + " "
+                                + service));
+            case VOLUMES -> List.of(new Hint("use a mount of type=volume instead", ""));
+        };
+    }
+
+    private List<Hint> availability(Collection<Node> nodes) {
+        List<Hint> hints = new ArrayList<>();
+        for (Node node : nodes) {
+            if (!isVisible(node)) {
+                continue;
+            }
+            if (node.getStatus().getState() == NodeStatus.State.READY) {
+                hints.add(activateHint(node));
+            } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+                hints.add(new Hint(
+                        "start " + DisplayFormat.name(node) + " and its daemon, or check that it can reach a manager",
+                        ""));
+            }
+            if (hints.size() == 2) {
+                break;
+            }
+        }
+        return hints;
+    }
+
+    static Hint activateHint(Node node) {
+        return new Hint(
+                "set " + DisplayFormat.name(node) + " to active",
+                "docker node update --availability active " + DisplayFormat.shellQuote(DisplayFormat.name(node)));
+    }
+
+    private String reservation(Resources reserved) {
+        StringBuilder command = new StringBuilder("docker service update");
+        if (reserved.getMemoryBytes() > 0) {
+            command.append(" --reserve-memory SIZE");
+        }
+        if (reserved.getNanoCpus() > 0) {
+            command.append(" --reserve-cpu CPUS");
+        }
+        for (GenericResource generic : reserved.getGenericList()) {
+            command.append(" --generic-resource-rm ").append(DisplayFormat.shellQuote(kind(generic)));
+        }
+        return command.append(' ').append(service).toString();
+    }
+
+    // ---- constraints with typing errors
+
+    private List<Hint> constraints(List<Constraint> constraints, Task task, Node example) {
+        List<Hint> hints = new ArrayList<>();
+        for (int i = 0; i < constraints.size(); i++) {
+            Constraint constraint = constraints.get(i);
+            if (state.nodes().values().stream().noneMatch(constraint::matches)) {
+                // To take it away, the docker command wants it letter by letter.
+                String written = task.getSpec().getPlacement().getConstraints(i);
+                hints.add(unsatisfiedHint(constraint, written, example));
+            }
+        }
+        if (hints.isEmpty()) {
+            hints.add(new Hint("remove a constraint", "docker service update --constraint-rm CONSTRAINT " + service));
+        }
+        return hints;
+    }
+
+    private Hint unsatisfiedHint(Constraint constraint, String written, Node example) {
+        String key = constraint.key();
+        if (constraint.valueOn(example) == null && !key.equals("node.ip")) {
+            String near = EditDistance.closest(
+                    key, KEYS.stream().map(known -> known.endsWith(".") ? known + lastPart(key) : known));
+            return typoHint(constraint, written, "unknown constraint key " + key, near, constraint.value());
+        }
+        String label = null;
+        Function<Node, Collection<String>> labels = node -> List.of();
+        if (key.startsWith(Constraint.NODE_LABELS)) {
+            label = key.substring(Constraint.NODE_LABELS.length());
+            labels = node -> node.getSpec().getAnnotations().getLabelsMap().keySet();
+        } else if (key.startsWith(Constraint.ENGINE_LABELS)) {
+            label = key.substring(Constraint.ENGINE_LABELS.length());
+            labels = node -> node.getDescription().getEngine().getLabelsMap().keySet();
+        }
+        if (label != null) {
+            Set<String> known = all(labels);
+            if (!known.contains(label)) {
+                String text = "no node has the label " + label;
+                if (known.isEmpty()) {
+                    return addLabelHint(text, key, label, constraint, written, example);
+                }
+                String nearest = EditDistance.closest(label, known.stream());
+                String prefix = key.substring(0, key.length() - label.length());
+                return isTypo(label, nearest)
+                        ? typoHint(constraint, written, text, prefix + nearest, constraint.value())
+                        : addLabelHint(
+                                text + " (closest match: " + nearest + ")", key, label, constraint, written, example);
+            }
+        }
+        Set<String> values = all(node -> {
+            String actual = key.equals("node.ip") ? node.getStatus().getAddr() : constraint.valueOn(node);
+            return actual == null || actual.isEmpty() ? List.of() : List.of(actual);
+        });
+        String text = "no node satisfies " + constraint.text();
+        if (constraint.equal() && !values.isEmpty()) {
+            String nearest = EditDistance.closest(constraint.value(), values.stream());
+            if (isTypo(constraint.value(), nearest)) {
+                return typoHint(constraint, written, text, key, nearest);
+            }
+            text += " (existing values: "
+                    + String.join(", ", values.stream().limit(VALUES_MAX).toList())
+                    + (values.size() > VALUES_MAX ? ", …)" : ")");
+        }
+        return label == null
+                ? new Hint(text + "; remove the constraint", remove(written))
+                : addLabelHint(text, key, label, constraint, written, example);
+    }
+
+    private Set<String> all(Function<Node, Collection<String>> part) {
+        TreeSet<String> all = new TreeSet<>();
+        visible.nodes().values().forEach(node -> all.addAll(part.apply(node)));
+        return all;
+    }
+
+    private static boolean isTypo(String written, String known) {
+        return EditDistance.distance(written.toLowerCase(Locale.ROOT), known.toLowerCase(Locale.ROOT))
+                <= Math.min(TYPING_ERRORS_MAX, written.length() / 2);
+    }
+
+    private static String lastPart(String key) {
+        return key.substring(key.lastIndexOf('.') + 1);
+    }
+
+    /** The hint for a typing error: the same constraint with what exists. */
+    private Hint typoHint(Constraint constraint, String written, String text, String key, String value) {
+        String better = key + (constraint.equal() ? "==" : "!=") + value;
+        return new Hint(
+                text + "; did you mean " + better + "?",
+                "docker service update --constraint-rm " + DisplayFormat.shellQuote(written) + " --constraint-add "
+                        + DisplayFormat.shellQuote(better) + " " + service);
+    }
+
+    /** The hint for a label that is missing or has other values: give it to a node. */
+    private Hint addLabelHint(
+            String text, String key, String label, Constraint constraint, String written, Node example) {
+        return constraint.equal() && key.startsWith(Constraint.NODE_LABELS)
+                ? new Hint(
+                        text + "; add the label to a node",
+                        "docker node update --label-add " + DisplayFormat.shellQuote(label + "=" + constraint.value())
+                                + " "
+                                + (isVisible(example) ? DisplayFormat.shellQuote(DisplayFormat.name(example)) : "NODE"))
+                : new Hint(text + "; remove the constraint", remove(written));
+    }
+
+    private String remove(String written) {
+        return "docker service update --constraint-rm " + DisplayFormat.shellQuote(written) + " " + service;
+    }
+}

@@ -1,0 +1,429 @@
+package io.skep.control.explain;
+
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.TaskStates;
+import io.skep.control.orchestrator.RestartSupervisor;
+import io.skep.control.orchestrator.SlotKey;
+import io.skep.control.orchestrator.Slots;
+import io.skep.control.scheduler.NodeFilter;
+import io.skep.control.scheduler.NodeFilters;
+import io.skep.control.scheduler.Scheduler;
+import io.skep.store.ClusterState;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.RestartPolicy.RestartCondition;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import io.skep.wire.TaskState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Describes a task's history and current status, and suggests fixes. */
+final class TaskExplainer {
+    private static final int KILLED = 137;
+    private static final int NOT_EXECUTABLE = 126;
+    private static final int NOT_FOUND = 127;
+
+    private final ClusterState state;
+    private final ClusterState visible;
+    private final Instant now;
+    private final Slots slots;
+    private final RestartSupervisor restarts;
+    private final Scheduler scheduler;
+    /** What was said of tasks that ask for the same: a service may have thousands of them. */
+    private final Map<NodeFilters, Diagnosis> placements = new LinkedHashMap<>();
+
+    /** @param seen what of the state may be named */
+    TaskExplainer(
+            ClusterState state,
+            ClusterState seen,
+            Instant now,
+            Slots slots,
+            RestartSupervisor restarts,
+            Scheduler scheduler) {
+        this.state = state;
+        this.visible = seen;
+        this.now = now;
+        this.slots = slots;
+        this.restarts = restarts;
+        this.scheduler = scheduler;
+    }
+
+    /** Returns the name of the node of a task. */
+    String nodeOf(Task task) {
+        Node node = state.nodes().get(task.getNodeId());
+        if (node == null) {
+            return "a removed node";
+        }
+        return visible.nodes().get(node.getId()) == null ? "another node" : DisplayFormat.name(node);
+    }
+
+    /** Returns how long the task has been in its state. */
+    String age(Task task) {
+        return DisplayFormat.duration(Duration.between(TaskStates.statusTime(task), now));
+    }
+
+    /** Returns whether the task runs, as far as anyone can tell. */
+    boolean isRunning(Task task) {
+        return task.getStatus().getState() == TaskState.RUNNING
+                && TaskStates.isDesired(task)
+                && !TaskStates.isStopped(state, task);
+    }
+
+    /** Returns the task that was in the slot before this one, or null. */
+    @Nullable
+    Task predecessor(Service service, Task task) {
+        Task before = null;
+        for (Task other : slots.tasks(state, SlotKey.of(service, task))) {
+            if (other.getId().equals(task.getId())) {
+                return before;
+            }
+            before = other;
+        }
+        return null;
+    }
+
+    /** Returns the task that came into the slot after this one, or null. */
+    @Nullable
+    Task successor(Service service, Task task) {
+        boolean found = false;
+        for (Task other : slots.tasks(state, SlotKey.of(service, task))) {
+            if (found) {
+                return other;
+            }
+            found = other.getId().equals(task.getId());
+        }
+        return null;
+    }
+
+    /** Returns what the newest task of a slot does or waits for. */
+    Diagnosis explainCurrent(Service service, Task task) {
+        TaskState reached = task.getStatus().getState();
+        if (TaskStates.isTerminal(task)) {
+            return explainTerminated(service, task);
+        }
+        Task before = predecessor(service, task);
+        if (reached.getNumber() <= TaskState.PENDING_VALUE) {
+            return explainPending(task, before);
+        }
+        String doing = describeProgress(service, task);
+        if (before != null && failed(before) && TaskStates.sameVersion(before, task)) {
+            return Diagnosis.of(
+                    failures(service, before) + "; the new task " + doing,
+                    failureHints(before).toArray(Hint[]::new));
+        }
+        if (before != null && !before.getNodeId().equals(task.getNodeId()) && TaskStates.sameVersion(before, task)) {
+            String moved = "rescheduled from " + nodeOf(before) + " to " + nodeOf(task) + " because the previous task "
+                    + describeTermination(before, task);
+            return Diagnosis.of(
+                    isRunning(task) ? moved : moved + "; the new task " + doing, localVolumeHints(task, before));
+        }
+        return Diagnosis.of(doing);
+    }
+
+    private String describeProgress(Service service, Task task) {
+        String node = nodeOf(task);
+        Instant startAt = restarts.startAt(state, service, task);
+        if (task.getDesiredState() == TaskState.READY && startAt.isAfter(now)) {
+            boolean stopping = slots.tasks(state, SlotKey.of(service, task)).stream()
+                    .anyMatch(other -> !other.getId().equals(task.getId()) && !TaskStates.isStopped(state, other));
+            return stopping
+                    ? "is waiting on " + node + " for the previous task to stop"
+                    : "will start on " + node + " in " + DisplayFormat.duration(Duration.between(now, startAt))
+                            + " (restart delay)";
+        }
+        String age = age(task);
+        String obstacle = task.getStatus().getErr();
+        if (!obstacle.isEmpty() && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
+            return "has been on " + node + " for " + age + " and " + waitingPrefix(obstacle) + obstacle;
+        }
+        return switch (task.getStatus().getState()) {
+            case ASSIGNED, ACCEPTED ->
+                "was assigned to " + node + " " + age + " ago, but the node has not started preparing it";
+            case PREPARING ->
+                "has been preparing on " + node + " for " + age + ": pulling image "
+                        + DisplayFormat.imageName(task.getSpec()) + ", setting up networks and volumes";
+            case READY -> "is ready on " + node + " and about to start";
+            case STARTING -> "has been starting on " + node + " for " + age + ": its health check has not passed yet";
+            default -> "has been running on " + node + " for " + age;
+        };
+    }
+
+    /** Some status errors already say that the task is waiting; older nodes start them with "waits". */
+    private static String waitingPrefix(String error) {
+        if (error.startsWith("waits")) {
+            return "";
+        }
+        return error.startsWith("waiting") ? "is " : "is waiting: ";
+    }
+
+    // ---- tasks without a node
+
+    private Diagnosis explainPending(Task task, @Nullable Task before) {
+        if (task.getStatus().getState() != TaskState.PENDING) {
+            String error = task.getStatus().getErr();
+            return Diagnosis.of("pending: waiting for network allocation" + (error.isEmpty() ? "" : ": " + error));
+        }
+        Diagnosis diagnosis = placement(task);
+        if (before == null || before.getNodeId().isEmpty()) {
+            return diagnosis;
+        }
+        List<Hint> hints = new ArrayList<>(diagnosis.hints());
+        hints.addAll(List.of(localVolumeHints(task, before)));
+        return new Diagnosis(diagnosis.text(), diagnosis.rejections(), hints);
+    }
+
+    /** A node and the filters that rejected it. */
+    private record RejectedNode(Node node, List<NodeFilter> by) {}
+
+    /** Returns why no node takes the task: one that has a node from the start needs only that. */
+    private Diagnosis placement(Task task) {
+        return placements.computeIfAbsent(NodeFilters.of(task), filters -> {
+            PlacementExplainer explainer = new PlacementExplainer(
+                    state, visible, task.getServiceAnnotations().getName());
+            Map<List<String>, List<String>> names = new LinkedHashMap<>();
+            List<RejectedNode> turnedDown = new ArrayList<>();
+            List<String> accepting = new ArrayList<>();
+            scheduler.forEachNode(task, (load, nodeFilters, ofService) -> {
+                Node node = load.node();
+                if (node == null
+                        || (!task.getNodeId().isEmpty() && !task.getNodeId().equals(node.getId()))) {
+                    return;
+                }
+                List<NodeFilter> by = nodeFilters.rejections(load, ofService);
+                if (by.isEmpty()) {
+                    accepting.add(explainer.nameOf(node));
+                } else {
+                    turnedDown.add(new RejectedNode(node, by));
+                    names.computeIfAbsent(explainer.reasons(load, nodeFilters, ofService), key -> new ArrayList<>())
+                            .add(explainer.nameOf(node));
+                }
+            });
+            if (!accepting.isEmpty()) {
+                String first = accepting.getFirst();
+                return Diagnosis.of(
+                        "pending: about to be scheduled; " + (first.isEmpty() ? "a node" : first) + " can run it");
+            }
+            return turnedDown.isEmpty()
+                    ? Diagnosis.of("pending: no nodes to schedule it on")
+                    : new Diagnosis(
+                            "pending: no suitable node",
+                            FindingCollector.groupByReasons(names),
+                            hints(turnedDown, filters, task, explainer));
+        });
+    }
+
+    /** Returns fixes for the nodes that fail the fewest filters, since a partial fix does not help. */
+    private static List<Hint> hints(
+            List<RejectedNode> nodes, NodeFilters filters, Task task, PlacementExplainer explainer) {
+        int fewest = nodes.stream().mapToInt(node -> node.by().size()).min().orElse(0);
+        Map<NodeFilter, List<Node>> nearest = new TreeMap<>();
+        for (RejectedNode node : nodes) {
+            if (node.by().size() == fewest) {
+                node.by()
+                        .forEach(filter -> nearest.computeIfAbsent(filter, key -> new ArrayList<>())
+                                .add(node.node()));
+            }
+        }
+        List<Hint> hints = new ArrayList<>();
+        nearest.forEach((filter, turnedDown) -> hints.addAll(explainer.hints(filter, filters, turnedDown, task)));
+        return hints;
+    }
+
+    // ---- tasks that ended
+
+    private Diagnosis explainTerminated(Service service, Task task) {
+        if (task.getStatus().getState() == TaskState.COMPLETE) {
+            return TaskStates.isJob(service)
+                    ? Diagnosis.of("completed on " + nodeOf(task) + " " + age(task) + " ago")
+                    : Diagnosis.of(
+                            "exited successfully " + age(task)
+                                    + " ago and will not be restarted: its restart condition is " + condition(task),
+                            new Hint(
+                                    "restart it whenever it exits",
+                                    "docker service update --restart-condition any "
+                                            + DisplayFormat.shellQuote(DisplayFormat.serviceName(service))));
+        }
+        if (!failed(task)) {
+            return Diagnosis.of(describeTermination(task, null));
+        }
+        List<Hint> hints = new ArrayList<>(failureHints(task));
+        if (restarts.mayRestart(state, service, task)) {
+            return new Diagnosis(failures(service, task), List.of(), hints);
+        }
+        hints.add(new Hint(
+                "redeploy the service",
+                "docker service update --force " + DisplayFormat.shellQuote(DisplayFormat.serviceName(service))));
+        String why = task.getSpec().getRestart().getMaxAttempts() > 0
+                        && task.getSpec().getRestart().getCondition() != RestartCondition.NONE
+                ? "it reached its limit of " + task.getSpec().getRestart().getMaxAttempts() + " restart attempts"
+                : "its restart condition is " + condition(task);
+        return new Diagnosis(failures(service, task) + "; it will not be restarted: " + why, List.of(), hints);
+    }
+
+    private static String condition(Task task) {
+        return switch (task.getSpec().getRestart().getCondition()) {
+            case NONE -> "none";
+            case ON_FAILURE -> "on-failure";
+            default -> "any";
+        };
+    }
+
+    static boolean failed(Task task) {
+        return switch (task.getStatus().getState()) {
+            case FAILED, REJECTED -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns how the slot failed up to this task. */
+    private String failures(Service service, Task last) {
+        int count = 0;
+        Instant first = TaskStates.statusTime(last);
+        for (Task task : slots.tasks(state, SlotKey.of(service, last))) {
+            if (failed(task) && TaskStates.sameVersion(task, last)) {
+                if (count++ == 0) {
+                    first = TaskStates.statusTime(task);
+                }
+            }
+        }
+        String often = count > 1
+                ? count + " times in " + DisplayFormat.duration(Duration.between(first, now)) + ", most recently "
+                : "";
+        return switch (last.getStatus().getState()) {
+            case REJECTED ->
+                "was rejected " + often + "by " + nodeOf(last) + " " + age(last) + " ago" + errorSuffix(last);
+            default -> "failed " + often + "on " + nodeOf(last) + " " + age(last) + " ago" + errorSuffix(last);
+        };
+    }
+
+    private static String errorSuffix(Task task) {
+        String error = error(task);
+        return error.isEmpty() ? "" : ": " + error;
+    }
+
+    private static String error(Task task) {
+        String error = task.getStatus().getErr();
+        return error.isEmpty() ? task.getStatus().getMessage() : error;
+    }
+
+    /**
+     * Returns the words for how a task came to its end, or why it has to.
+     *
+     * @param next the one after it, if there is one
+     */
+    String describeTermination(Task task, @Nullable Task next) {
+        String node = nodeOf(task);
+        switch (task.getStatus().getState()) {
+            case FAILED -> {
+                return "failed " + age(task) + " ago" + errorSuffix(task);
+            }
+            case REJECTED -> {
+                return "was rejected " + age(task) + " ago" + errorSuffix(task);
+            }
+            case COMPLETE -> {
+                return "exited successfully " + age(task) + " ago";
+            }
+            default -> {
+                // What the node did to it, or what the cluster wanted.
+            }
+        }
+        Node home = state.nodes().get(task.getNodeId());
+        if (next != null && !TaskStates.sameVersion(task, next)) {
+            return "was replaced by an update " + age(task) + " ago";
+        }
+        if (home != null && home.getSpec().getAvailability() == Availability.DRAIN) {
+            return "was evicted: " + node + " is drained";
+        }
+        if (TaskStates.evictsTasks(home)) {
+            return "was lost: " + (home == null ? "its node was removed" : node + " is down");
+        }
+        if (task.getStatus().getMessage().contains("host shut down")) {
+            return "was stopped " + age(task) + " ago, when " + node + " shut down";
+        }
+        if (task.getStatus().getState() == TaskState.ORPHANED) {
+            return "was lost: " + task.getStatus().getMessage();
+        }
+        return next == null
+                ? "was stopped " + age(task) + " ago: its service was scaled down, updated or removed"
+                : "was stopped " + age(task) + " ago, when its node was drained, down or disconnected";
+    }
+
+    /** Returns what helps after a failure, by what is known of it. */
+    private List<Hint> failureHints(Task task) {
+        String error = error(task).toLowerCase(Locale.ROOT);
+        TaskSpec spec = task.getSpec();
+        String service = DisplayFormat.shellQuote(task.getServiceAnnotations().getName());
+        if (error.contains("address already in use") || error.contains("port is already allocated")) {
+            return List.of(new Hint(
+                    "stop the process that uses the port on " + nodeOf(task) + ", or publish another port", ""));
+        }
+        if (task.getStatus().getState() == TaskState.REJECTED) {
+            if (error.contains("bind source path does not exist")) {
+                return List.of(new Hint(
+                        "create the bind mount's source path on " + nodeOf(task) + ", or exclude that node",
+                        "docker service update --constraint-add "
+                                + DisplayFormat.shellQuote("node.id!=" + task.getNodeId()) + " " + service));
+            }
+            if (error.contains("image") || error.contains("manifest") || error.contains("pull")) {
+                String image = DisplayFormat.imageName(spec);
+                return List.of(new Hint(
+                        "check the image name and that " + nodeOf(task) + " can reach the registry; for a private"
+                                + " image, run docker login and send the credentials to the nodes",
+                        "docker service update --with-registry-auth --image " + DisplayFormat.shellQuote(image) + " "
+                                + service));
+            }
+            return List.of();
+        }
+        List<Hint> hints = new ArrayList<>();
+        int exitCode = task.getStatus().getContainer().getExitCode();
+        if (error.contains("exec format")) {
+            hints.add(new Hint("use an image built for the platform of " + nodeOf(task), ""));
+        } else if (exitCode == KILLED) {
+            hints.add(new Hint(
+                    "it was killed (exit code 137), possibly out of memory; raise its memory limit",
+                    "docker service update --limit-memory SIZE " + service));
+        } else if (exitCode == NOT_EXECUTABLE || exitCode == NOT_FOUND) {
+            hints.add(
+                    new Hint("its command could not be run; check that it exists in the image and is executable", ""));
+        }
+        hints.add(new Hint("check its logs", "docker service logs " + DisplayFormat.shellQuote(task.getId())));
+        return hints;
+    }
+
+    /** Returns a hint about local volumes that remain on the previous task's node. */
+    private Hint[] localVolumeHints(Task task, Task before) {
+        List<String> volumes = task.getSpec().getContainer().getMountsList().stream()
+                .filter(mount -> mount.getType() == Mount.Type.VOLUME
+                        && !mount.getSource().isEmpty())
+                .filter(mount -> List.of("", "local")
+                        .contains(mount.getVolumeOptions().getDriverConfig().getName()))
+                .map(Mount::getSource)
+                .toList();
+        Node home = state.nodes().get(before.getNodeId());
+        if (volumes.isEmpty() || before.getNodeId().equals(task.getNodeId())) {
+            return new Hint[0];
+        }
+        String which = volumes.size() == 1 ? "its local volume " : "its local volumes ";
+        return new Hint[] {
+            new Hint(
+                    which + String.join(", ", volumes) + (volumes.size() == 1 ? " is" : " are") + " still on "
+                            + nodeOf(before) + ", and on any other node the task starts with an empty volume; "
+                            + (home == null
+                                    ? "restore the data from a backup"
+                                    : "bring that node back, or copy the data"),
+                    "")
+        };
+    }
+}

@@ -1,0 +1,81 @@
+package io.skep.control.model;
+
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.time.Duration;
+import java.util.regex.Pattern;
+
+/** Formats names, quantities and shell arguments for messages. */
+public final class DisplayFormat {
+    private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
+    private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
+    private static final long NANOS_PER_CPU = 1_000_000_000L;
+
+    private DisplayFormat() {}
+
+    public static String name(Node node) {
+        String given = node.getSpec().getAnnotations().getName();
+        String hostname = node.getDescription().getHostname();
+        return !given.isEmpty() ? given : hostname.isEmpty() ? node.getId() : hostname;
+    }
+
+    public static String serviceName(Service service) {
+        return service.getSpec().getAnnotations().getName();
+    }
+
+    /** Returns the name of a task without its id, as {@code docker service ps} has it. */
+    public static String name(Task task) {
+        String service = task.getServiceAnnotations().getName();
+        if (service.isEmpty()) {
+            return task.getId();
+        }
+        return task.getSlot() == 0 ? service + "." + task.getNodeId() : service + "." + task.getSlot();
+    }
+
+    public static String imageName(TaskSpec spec) {
+        String image = spec.getContainer().getImage();
+        int digest = image.indexOf('@');
+        return digest > 0 ? image.substring(0, digest) : image;
+    }
+
+    public static String bytes(long bytes) {
+        int unit = 0;
+        BigDecimal value = BigDecimal.valueOf(Math.max(0, bytes));
+        while (unit < UNITS.length - 1 && value.compareTo(BigDecimal.valueOf(1024)) >= 0) {
+            value = value.divide(BigDecimal.valueOf(1024));
+            unit++;
+        }
+        return plain(value, 1) + " " + UNITS[unit];
+    }
+
+    public static String cpus(long nanoCpus) {
+        return plain(BigDecimal.valueOf(Math.max(0, nanoCpus)).divide(BigDecimal.valueOf(NANOS_PER_CPU)), 2);
+    }
+
+    /** Rounds down, so that what is said to be free is free. */
+    private static String plain(BigDecimal value, int digits) {
+        BigDecimal rounded = value.setScale(digits, RoundingMode.DOWN).stripTrailingZeros();
+        return rounded.signum() == 0 ? "0" : rounded.toPlainString();
+    }
+
+    /** Returns a length of time in its largest unit. */
+    public static String duration(Duration duration) {
+        long seconds = Math.max(0, duration.toSeconds());
+        if (seconds < 120) {
+            return seconds == 1 ? "1 second" : seconds + " seconds";
+        }
+        if (seconds < 2 * 3600) {
+            return seconds / 60 + " minutes";
+        }
+        return seconds < 48 * 3600 ? seconds / 3600 + " hours" : seconds / (24 * 3600) + " days";
+    }
+
+    /** Returns a word for a shell, in quotes where it needs them. */
+    public static String shellQuote(String word) {
+        return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+}

@@ -1,0 +1,33 @@
+package io.skep.control.model;
+
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Transaction;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A control loop that reconciles one aspect of the cluster state.
+ *
+ * <p>A loop observes every change, including its own, exactly once, in order and before its next turn. Anything it
+ * caches must be derivable from the state, because its constructor rebuilds it after a leader change. Turns repeat
+ * within a step until no loop makes a change, so a turn without new events must change nothing.
+ *
+ * <p>A loop that may change many objects stops when {@link Transaction#isFull()} and keeps the remaining work for its
+ * next turn, which it does not need to request.
+ */
+public interface Loop {
+    /**
+     * Observes a change.
+     *
+     * @param state the state by now, which may hold later changes as well
+     */
+    void observe(Event<?> event, ClusterState state);
+
+    /** Reconciles the state by writing to the transaction. */
+    void act(Transaction transaction, Instant now);
+
+    /** Returns the deadline for this loop's next turn, or null if it only reacts to events. */
+    @Nullable
+    Instant nextWake();
+}

@@ -1,0 +1,32 @@
+package io.skep.control.model;
+
+import io.skep.store.FeatureLevel;
+import io.skep.wire.Node;
+import io.skep.wire.NodeDescription;
+
+/** Distinguishes Skep nodes from Docker Engines. Only Skep nodes can become managers and serve calls from managers. */
+public final class NodeCapabilities {
+    /** The engine label by which a node of Skep is known. */
+    public static final String LABEL = "io.skep.version";
+
+    private NodeCapabilities() {}
+
+    /** Returns whether a node runs Skep. */
+    public static boolean isSkep(Node node) {
+        return node.getDescription().getEngine().containsLabels(LABEL);
+    }
+
+    /** Returns the feature level of a Skep node. One that reports none has that of its release. */
+    public static int featureLevel(Node node) {
+        NodeDescription description = node.getDescription();
+        if (description.getFeatureLevel() != 0) {
+            return description.getFeatureLevel();
+        }
+        // The first release had no overlay driver and did not report its addresses.
+        boolean first = isSkep(node)
+                && description.getAddressesCount() == 0
+                && description.getEngine().getPluginsList().stream()
+                        .noneMatch(plugin -> plugin.getName().equals("overlay"));
+        return first ? FeatureLevel.FIRST : FeatureLevel.ACCESS_AND_REGISTRY;
+    }
+}

@@ -1,0 +1,30 @@
+package io.skep.control.model;
+
+import io.skep.store.Event;
+import io.skep.wire.Node;
+
+/** Node queries shared by commands and control loops. */
+public final class Nodes {
+    /** Engine label that the leader adds to a node that cannot run containers; its value is the reason. */
+    public static final String WITHOUT_EXECUTOR_LABEL = "io.skep.without-executor";
+
+    private Nodes() {}
+
+    /** Returns why a node cannot run containers, or the empty string. */
+    public static String withoutExecutor(Node node) {
+        return node.getDescription().getEngine().getLabelsOrDefault(WITHOUT_EXECUTOR_LABEL, "");
+    }
+
+    /** Returns whether the change may alter which tasks the node can or must have; most changes of nodes do not. */
+    public static boolean affectsPlacement(Event<Node> event) {
+        Node before = event.before();
+        Node after = event.after();
+        return before == null
+                || after == null
+                || before.getRole() != after.getRole()
+                || before.getStatus().getState() != after.getStatus().getState()
+                || !before.getStatus().getAddr().equals(after.getStatus().getAddr())
+                || !before.getSpec().equals(after.getSpec())
+                || !before.getDescription().equals(after.getDescription());
+    }
+}

@@ -1,0 +1,89 @@
+package io.skep.control.model;
+
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/** Task state queries shared by the control loops. */
+public final class TaskStates {
+    private TaskStates() {}
+
+    /** Returns whether the task has ended, in whatever way. */
+    public static boolean isTerminal(Task task) {
+        return task.getStatus().getStateValue() > TaskState.RUNNING_VALUE;
+    }
+
+    /** Returns whether the task ended by itself, not because it was told to. */
+    public static boolean terminatedOnItsOwn(Task task) {
+        return switch (task.getStatus().getState()) {
+            case COMPLETE, FAILED, REJECTED -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether the desired state is at most COMPLETE, that is, the task is not being shut down. */
+    public static boolean isDesired(Task task) {
+        return task.getDesiredStateValue() <= TaskState.COMPLETE_VALUE;
+    }
+
+    /** Returns whether nothing of the task runs any more, as far as anyone can tell. */
+    public static boolean isStopped(ClusterState state, Task task) {
+        if (isTerminal(task)
+                || task.getNodeId().isEmpty()
+                || task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE) {
+            return true;
+        }
+        Node node = state.nodes().get(task.getNodeId());
+        return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
+    }
+
+    /** Returns whether a node must not keep its tasks: it is gone, down or drained. */
+    public static boolean evictsTasks(@Nullable Node node) {
+        return node == null
+                || node.getStatus().getState() == NodeStatus.State.DOWN
+                || node.getSpec().getAvailability() == Availability.DRAIN;
+    }
+
+    /** Returns when the task came to its present status, by the clock of the managers if they saw it. */
+    public static Instant statusTime(Task task) {
+        return ProtoTimes.instant(
+                task.getStatus().hasAppliedAt()
+                        ? task.getStatus().getAppliedAt()
+                        : task.getStatus().getTimestamp());
+    }
+
+    public static Instant createdAt(Task task) {
+        return ProtoTimes.instant(task.getMeta().getCreatedAt());
+    }
+
+    /** Returns whether tasks are of the same version of their service, and of the same run of a job. */
+    public static boolean sameVersion(Task a, Task b) {
+        return a.getSpecVersion().equals(b.getSpecVersion())
+                && a.getJobIteration().equals(b.getJobIteration());
+    }
+
+    public static boolean isGlobal(Service service) {
+        return service.getSpec().hasGlobal() || service.getSpec().hasGlobalJob();
+    }
+
+    public static boolean isJob(Service service) {
+        return service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob();
+    }
+
+    /** Raises the task's desired state; it is never lowered. */
+    public static void raiseDesiredState(Transaction transaction, Task task, TaskState desired) {
+        Task current = transaction.state().tasks().get(task.getId());
+        if (current != null && current.getDesiredStateValue() < desired.getNumber()) {
+            transaction.put(
+                    Kind.TASK, current.toBuilder().setDesiredState(desired).build());
+        }
+    }
+}

@@ -1,0 +1,337 @@
+package io.skep.control.orchestrator;
+
+import io.skep.control.model.Loop;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.RestartPolicy;
+import io.skep.wire.RestartPolicy.RestartCondition;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies restart policies: replaces tasks that terminated or lost their node, and starts replacements when they are
+ * due.
+ *
+ * <p>A replacement is created at once with desired state READY, so that its node can prepare it. Its start time and the
+ * number of earlier restarts are always derived from the tasks of the slot, so a new leader continues where the
+ * previous one stopped. This class caches only which tasks are waiting, and until when.
+ *
+ * <p>A replacement starts once the restart delay since its creation has passed and all outgoing tasks of the slot have
+ * stopped; it waits at most a minute for those. The delay exists to slow down crash loops. It does not apply when the
+ * predecessor's node is drained, when the predecessor was lost or shut down with its node, or when it belongs to
+ * another service version: an update is not a restart.
+ */
+public final class RestartSupervisor implements Loop {
+    static final Duration DELAY_DEFAULT = Duration.ofSeconds(5);
+    static final Duration STOP_WAIT_MAX = Duration.ofMinutes(1);
+
+    private record Waiting(Instant until, String taskId) implements Comparable<Waiting> {
+        @Override
+        public int compareTo(Waiting other) {
+            int byTime = until.compareTo(other.until);
+            return byTime != 0 ? byTime : taskId.compareTo(other.taskId);
+        }
+    }
+
+    private final Slots slots;
+    private final Map<String, Instant> waiting = new HashMap<>();
+    private final TreeSet<Waiting> byTime = new TreeSet<>();
+    private final Set<String> toCheck = new LinkedHashSet<>();
+    private boolean nodesChanged;
+
+    public RestartSupervisor(ClusterState state, Slots slots) {
+        this.slots = slots;
+        for (Task task : state.tasks().values()) {
+            if (task.getDesiredState() == TaskState.READY) {
+                toCheck.add(task.getId());
+            }
+        }
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        Event<Task> task = event.as(Kind.TASK);
+        if (task != null) {
+            observeTask(task, state);
+        }
+        Event<Node> node = event.as(Kind.NODE);
+        if (node != null && !waiting.isEmpty() && changesTasks(node)) {
+            nodesChanged = true;
+        }
+    }
+
+    private static boolean changesTasks(Event<Node> node) {
+        Node before = node.before();
+        Node after = node.after();
+        return before == null
+                || after == null
+                || before.getStatus().getState() != after.getStatus().getState()
+                || before.getSpec().getAvailability() != after.getSpec().getAvailability();
+    }
+
+    private void observeTask(Event<Task> event, ClusterState state) {
+        Task after = event.after();
+        if (after != null && after.getDesiredState() == TaskState.READY) {
+            toCheck.add(after.getId());
+        } else {
+            stopWaiting(event.id());
+        }
+        Service service = state.services().get(event.object().getServiceId());
+        if (service != null && !waiting.isEmpty()) {
+            for (Task other : slots.tasks(state, SlotKey.of(service, event.object()))) {
+                if (waiting.containsKey(other.getId())) {
+                    toCheck.add(other.getId());
+                }
+            }
+        }
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        while (!byTime.isEmpty() && !byTime.first().until().isAfter(now)) {
+            String due = byTime.first().taskId();
+            stopWaiting(due);
+            toCheck.add(due);
+        }
+        if (nodesChanged) {
+            nodesChanged = false;
+            toCheck.addAll(waiting.keySet());
+        }
+        Iterator<String> ids = toCheck.iterator();
+        while (ids.hasNext() && !transaction.isFull()) {
+            String id = ids.next();
+            ids.remove();
+            startOrWait(transaction, now, id);
+        }
+    }
+
+    private void startOrWait(Transaction transaction, Instant now, String taskId) {
+        stopWaiting(taskId);
+        Task task = transaction.state().tasks().get(taskId);
+        if (task == null || task.getDesiredState() != TaskState.READY) {
+            return;
+        }
+        Service service = transaction.state().services().get(task.getServiceId());
+        if (service == null) {
+            return;
+        }
+        if (isJobSlotComplete(transaction.state(), service, task)) {
+            TaskStates.raiseDesiredState(transaction, task, TaskState.REMOVE);
+            return;
+        }
+        Instant startAt = startAt(transaction.state(), service, task);
+        if (startAt.isAfter(now)) {
+            waiting.put(taskId, startAt);
+            byTime.add(new Waiting(startAt, taskId));
+        } else {
+            TaskStates.raiseDesiredState(
+                    transaction, task, TaskStates.isJob(service) ? TaskState.COMPLETE : TaskState.RUNNING);
+        }
+    }
+
+    /** Returns whether the part of a job that a replacement is to do was done by the task before it after all. */
+    private boolean isJobSlotComplete(ClusterState state, Service service, Task task) {
+        if (!TaskStates.isJob(service)) {
+            return false;
+        }
+        for (Task other : slots.tasks(state, SlotKey.of(service, task))) {
+            if (other.getStatus().getState() == TaskState.COMPLETE
+                    && other.getJobIteration().equals(task.getJobIteration())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void stopWaiting(String taskId) {
+        Instant until = waiting.remove(taskId);
+        if (until != null) {
+            byTime.remove(new Waiting(until, taskId));
+        }
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return byTime.isEmpty() ? null : byTime.first().until();
+    }
+
+    /**
+     * Gives a task up, and makes its replacement if the restart policy allows one, unless it has one: an update that
+     * starts first made it.
+     */
+    void restart(Transaction transaction, Instant now, Service service, Task task) {
+        boolean replace =
+                !hasSuccessor(transaction.state(), service, task) && mayRestart(transaction.state(), service, task);
+        TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
+        if (replace) {
+            slots.create(transaction, now, service, SlotKey.of(service, task), TaskState.READY);
+        }
+    }
+
+    private boolean hasSuccessor(ClusterState state, Service service, Task task) {
+        List<Task> slot = slots.tasks(state, SlotKey.of(service, task));
+        return slot.reversed().stream()
+                .takeWhile(other -> !other.getId().equals(task.getId()))
+                .anyMatch(other -> other.getDesiredStateValue() <= TaskState.COMPLETE_VALUE);
+    }
+
+    /** Returns whether the restart policy allows a replacement of a task that ended, or that must end. */
+    public boolean mayRestart(ClusterState state, Service service, Task task) {
+        RestartPolicy policy = task.getSpec().getRestart();
+        RestartCondition condition = task.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
+        boolean completed = task.getStatus().getState() == TaskState.COMPLETE;
+        if (condition == RestartCondition.NONE
+                || (completed && (condition != RestartCondition.ANY || TaskStates.isJob(service)))) {
+            return false;
+        }
+        if (policy.getMaxAttempts() == 0 || !TaskStates.terminatedOnItsOwn(task)) {
+            return true;
+        }
+        Duration window = ProtoTimes.duration(policy.getWindow());
+        Instant since =
+                window.isZero() ? Instant.MIN : TaskStates.statusTime(task).minus(window);
+        long restarts = 0;
+        for (Task earlier : slots.tasks(state, SlotKey.of(service, task))) {
+            if (!earlier.getId().equals(task.getId())
+                    && TaskStates.sameVersion(earlier, task)
+                    && TaskStates.terminatedOnItsOwn(earlier)
+                    && TaskStates.statusTime(earlier).isAfter(since)) {
+                restarts++;
+            }
+        }
+        return restarts < policy.getMaxAttempts();
+    }
+
+    /**
+     * Returns the tasks of a slot that an orchestrator has to do with: those that are to run, or else the last one if
+     * it fills its slot although it ended, because it may not be restarted.
+     */
+    List<Task> current(ClusterState state, Service service, List<Task> slot) {
+        if (slot.size() == 1 && slot.getFirst().getDesiredStateValue() <= TaskState.RUNNING_VALUE) {
+            return slot;
+        }
+        List<Task> runnable = slot.stream()
+                .filter(task -> task.getDesiredStateValue() <= TaskState.RUNNING_VALUE)
+                .toList();
+        if (!runnable.isEmpty() || slot.isEmpty()) {
+            return runnable;
+        }
+        Task last = lastServingTask(state, service, slot);
+        if (Updater.isRollingBack(service) && !belongsToRollback(state, service, last)) {
+            return runnable;
+        }
+        return last.getDesiredState() == TaskState.REMOVE || mayRestart(state, service, last)
+                ? List.of()
+                : List.of(last);
+    }
+
+    /** A rollback gives each slot one new try; the restart policy holds for the tasks of that try. */
+    private static boolean belongsToRollback(ClusterState state, Service service, Task task) {
+        return !TaskFreshness.isDirty(state, service, task)
+                && !TaskStates.createdAt(task)
+                        .isBefore(ProtoTimes.instant(service.getUpdateStatus().getStartedAt()));
+    }
+
+    /**
+     * Returns the task that served a slot last: the newest one, unless that is left of an update that was rolled back,
+     * and an older one went on.
+     */
+    static Task lastServingTask(ClusterState state, Service service, List<Task> slot) {
+        Task newest = slot.getLast();
+        if (TaskStates.isJob(service) || !TaskFreshness.isDirty(state, service, newest)) {
+            return newest;
+        }
+        return slot.reversed().stream()
+                .filter(task -> TaskStates.terminatedOnItsOwn(task)
+                        && TaskStates.statusTime(task).isAfter(TaskStates.statusTime(newest))
+                        && !TaskFreshness.isDirty(state, service, task))
+                .findFirst()
+                .orElse(newest);
+    }
+
+    /**
+     * Returns whether the last update tried a slot in vain: its new task ended and may not be restarted. What served
+     * before, and was to go when the new one runs, goes on then, until the next update.
+     */
+    boolean isUpdateAbandoned(ClusterState state, Service service, List<Task> slot) {
+        Task newest = slot.isEmpty() ? null : slot.getLast();
+        return newest != null
+                && newest.getSpecVersion().equals(service.getSpecVersion())
+                && newest.getDesiredState() != TaskState.REMOVE
+                && TaskStates.terminatedOnItsOwn(newest)
+                && !TaskStates.createdAt(newest)
+                        .isBefore(ProtoTimes.instant(service.getUpdateStatus().getStartedAt()))
+                && !mayRestart(state, service, newest);
+    }
+
+    /** Returns whether a slot has no task left to run and counts as outdated, so that the updater must refill it. */
+    boolean isLeftOutdated(ClusterState state, Service service, SlotKey key) {
+        if (TaskStates.isJob(service) || slots.size(key) < 2) {
+            return false;
+        }
+        List<Task> slot = slots.tasks(state, key);
+        if (slot.isEmpty() || slot.stream().anyMatch(TaskStates::isDesired)) {
+            return false;
+        }
+        Task last = lastServingTask(state, service, slot);
+        return last.getDesiredState() != TaskState.REMOVE && TaskFreshness.isDirty(state, service, last);
+    }
+
+    /** Returns whether a replacement is held back; it is not replaced itself before its own time has come. */
+    boolean isDelayed(ClusterState state, Instant now, Service service, Task task) {
+        return task.getDesiredState() == TaskState.READY
+                && startAt(state, service, task).isAfter(now);
+    }
+
+    /** Returns when a replacement may start. */
+    public Instant startAt(ClusterState state, Service service, Task task) {
+        Instant created = TaskStates.createdAt(task);
+        Instant startAt = created;
+        Task predecessor = null;
+        for (Task other : slots.tasks(state, SlotKey.of(service, task))) {
+            if (other.getId().equals(task.getId())) {
+                break;
+            }
+            predecessor = other;
+            if (other.getDesiredStateValue() > TaskState.RUNNING_VALUE && !TaskStates.isStopped(state, other)) {
+                startAt = created.plus(STOP_WAIT_MAX);
+            }
+        }
+        if (predecessor != null && TaskStates.sameVersion(predecessor, task) && !lostNode(state, predecessor)) {
+            Instant delayed = created.plus(delay(task));
+            return delayed.isAfter(startAt) ? delayed : startAt;
+        }
+        return startAt;
+    }
+
+    /** Returns whether a task had to go because of its node, and not because it ended. */
+    private static boolean lostNode(ClusterState state, Task task) {
+        Node node = state.nodes().get(task.getNodeId());
+        boolean drained = node != null && node.getSpec().getAvailability() == Availability.DRAIN;
+        // A node reports SHUTDOWN unasked when its host shuts down.
+        boolean stopped = task.getStatus().getState() == TaskState.SHUTDOWN;
+        return drained || stopped || (TaskStates.evictsTasks(node) && !TaskStates.isTerminal(task));
+    }
+
+    private static Duration delay(Task task) {
+        RestartPolicy policy = task.getSpec().getRestart();
+        return policy.hasDelay() ? ProtoTimes.duration(policy.getDelay()) : DELAY_DEFAULT;
+    }
+}

@@ -1,0 +1,618 @@
+package io.skep.control.orchestrator;
+
+import io.skep.control.model.Constraints;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.Loop;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.UpdateConfig;
+import io.skep.wire.UpdateConfig.FailureAction;
+import io.skep.wire.UpdateConfig.UpdateOrder;
+import io.skep.wire.UpdateStatus;
+import io.skep.wire.UpdateStatus.UpdateState;
+import io.skep.wire.Version;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs rolling updates: replaces outdated tasks a few slots at a time.
+ *
+ * <p>An update in progress is a {@link Run}, with slots that are pending, in flight (the new task is not running yet)
+ * or in their update delay. In-flight and delayed slots together never exceed the parallelism. A run belongs to one
+ * service version. The service's orchestrator starts it after an update and after a leader change, when it recovers the
+ * in-flight slots from the state. Details that the state does not record (when a task that has since failed was
+ * started) are lost then, which at worst makes failure monitoring more lenient.
+ *
+ * <p>A task that satisfies new constraints and differs in nothing else keeps running and adopts them.
+ *
+ * <p>For stop-first, the new task is created with desired state READY, and {@link RestartSupervisor} starts it once the
+ * old one has stopped. For start-first, the old task is stopped once the new one runs; this is checked for every slot,
+ * even if its update was abandoned in the meantime.
+ */
+public final class Updater implements Loop {
+    static final Duration MONITOR_DEFAULT = Duration.ofSeconds(5);
+
+    /** How long a new task has to run before the next slot is touched: what cannot run at all ends before. */
+    static final Duration STARTUP_CHECK_DELAY = Duration.ofSeconds(1);
+
+    private final Slots slots;
+    private final RestartSupervisor restarts;
+    private final Map<String, Run> runs = new LinkedHashMap<>();
+    private final Set<String> servicesToAdvance = new LinkedHashSet<>();
+    private final Set<SlotKey> slotsToSettle = new LinkedHashSet<>();
+
+    public Updater(ClusterState state, Slots slots, RestartSupervisor restarts) {
+        this.slots = slots;
+        this.restarts = restarts;
+        for (Service service : state.services().values()) {
+            slotsToSettle.addAll(slots.of(service.getId()));
+        }
+    }
+
+    static boolean isRollingBack(Service service) {
+        return service.getUpdateStatus().getState() == UpdateState.ROLLBACK_STARTED;
+    }
+
+    /** Returns whether an update that is under way may have to wait for a task, or to watch it. */
+    static boolean mayBelongToUpdate(Service service, Task task) {
+        return isInProgress(service)
+                && (task.getStatus().getStateValue() < TaskState.RUNNING_VALUE
+                        || !TaskStates.createdAt(task)
+                                .isBefore(ProtoTimes.instant(
+                                        service.getUpdateStatus().getStartedAt())));
+    }
+
+    private static boolean isInProgress(Service service) {
+        return service.getUpdateStatus().getState() == UpdateState.UPDATING || isRollingBack(service);
+    }
+
+    private static boolean isPaused(Service service) {
+        return switch (service.getUpdateStatus().getState()) {
+            case PAUSED, ROLLBACK_PAUSED -> true;
+            default -> false;
+        };
+    }
+
+    /** Takes over slots of a service: those that are not up to date will be updated. */
+    void update(ClusterState state, Instant now, Service service, Collection<SlotKey> keys) {
+        String id = service.getId();
+        if (isPaused(service)) {
+            runs.remove(id);
+            return;
+        }
+        Run run = runs.get(id);
+        if (run == null || !run.version.equals(service.getSpecVersion())) {
+            run = new Run(service);
+            run.resume(state, now, service, keys);
+            runs.put(id, run);
+        }
+        Set<SlotKey> inHand = new HashSet<>(run.inHand.values());
+        for (SlotKey key : keys) {
+            List<Task> tasks = slots.tasks(state, key);
+            if (!inHand.contains(key) && !run.attempted.contains(key) && isDirty(state, service, tasks)) {
+                run.toDo.add(key);
+            }
+            for (Task task : tasks) {
+                if (hasOutdatedConstraints(state, service, task)) {
+                    run.toConstrain.add(task.getId());
+                }
+            }
+        }
+        run.slotCount = Math.max(run.slotCount, run.toDo.size() + run.inHand.size() + run.attempted.size());
+        servicesToAdvance.add(id);
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        Event<Service> service = event.as(Kind.SERVICE);
+        if (service != null && service.after() == null) {
+            runs.remove(service.id());
+        }
+        Event<Task> task = event.as(Kind.TASK);
+        if (task == null) {
+            return;
+        }
+        Run run = runs.get(task.object().getServiceId());
+        if (run != null && run.observe(task)) {
+            servicesToAdvance.add(task.object().getServiceId());
+        }
+        Task after = task.after();
+        if (after != null && after.getStatus().getState() == TaskState.RUNNING && isRunnable(after)) {
+            Service owner = state.services().get(after.getServiceId());
+            if (owner != null) {
+                slotsToSettle.add(SlotKey.of(owner, after));
+            }
+        }
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        Iterator<SlotKey> keys = slotsToSettle.iterator();
+        while (keys.hasNext() && !transaction.isFull()) {
+            SlotKey key = keys.next();
+            keys.remove();
+            if (slots.size(key) > 1) {
+                settle(transaction, key);
+            }
+        }
+        for (Map.Entry<String, Run> run : runs.entrySet()) {
+            Instant wake = run.getValue().wake;
+            if (wake != null && !wake.isAfter(now)) {
+                servicesToAdvance.add(run.getKey());
+            }
+        }
+        for (String id : List.copyOf(servicesToAdvance)) {
+            servicesToAdvance.remove(id);
+            Run run = runs.get(id);
+            Service service = transaction.state().services().get(id);
+            if (run == null || service == null) {
+                continue;
+            }
+            if (isPaused(service)
+                    || !run.version.equals(service.getSpecVersion())
+                    || run.advance(transaction, now, service)) {
+                runs.remove(id);
+            }
+        }
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        Instant earliest = null;
+        for (Run run : runs.values()) {
+            if (run.wake != null && (earliest == null || run.wake.isBefore(earliest))) {
+                earliest = run.wake;
+            }
+        }
+        return earliest;
+    }
+
+    /** Stops the old tasks of a slot once a new one runs. */
+    private void settle(Transaction transaction, SlotKey key) {
+        ClusterState state = transaction.state();
+        Service service = state.services().get(key.serviceId());
+        List<Task> runnable =
+                slots.tasks(state, key).stream().filter(Updater::isRunnable).toList();
+        if (service == null || runnable.size() < 2 || isPaused(service) || TaskStates.isJob(service)) {
+            return;
+        }
+        Task keep = upToDate(state, service, runnable);
+        if (keep != null && keep.getStatus().getState() == TaskState.RUNNING) {
+            stopOthers(transaction, runnable, keep);
+        }
+    }
+
+    private static void stopOthers(Transaction transaction, List<Task> runnable, @Nullable Task keep) {
+        for (Task task : runnable) {
+            if (keep == null || !task.getId().equals(keep.getId())) {
+                TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
+            }
+        }
+    }
+
+    private static boolean isRunnable(Task task) {
+        return task.getDesiredStateValue() <= TaskState.RUNNING_VALUE;
+    }
+
+    /** Returns the one of the tasks to keep: one that is up to date, preferably running, or else the newest such. */
+    private static @Nullable Task upToDate(ClusterState state, Service service, List<Task> tasks) {
+        Task best = null;
+        for (Task task : tasks) {
+            if (TaskStates.isTerminal(task) || TaskFreshness.isDirty(state, service, task)) {
+                continue;
+            }
+            if (task.getStatus().getState() == TaskState.RUNNING) {
+                return task;
+            }
+            best = task;
+        }
+        return best;
+    }
+
+    private static @Nullable Task best(List<Task> runnable) {
+        for (Task task : runnable) {
+            if (task.getStatus().getState() == TaskState.RUNNING) {
+                return task;
+            }
+        }
+        return runnable.isEmpty() ? null : runnable.getLast();
+    }
+
+    /** Returns whether a task stays although its service has other constraints by now. */
+    private static boolean hasOutdatedConstraints(ClusterState state, Service service, Task task) {
+        return isRunnable(task)
+                && !TaskStates.isTerminal(task)
+                && !task.getSpec()
+                        .getPlacement()
+                        .getConstraintsList()
+                        .equals(service.getSpec().getTask().getPlacement().getConstraintsList())
+                && !TaskFreshness.isDirty(state, service, task);
+    }
+
+    private boolean isDirty(ClusterState state, Service service, List<Task> tasks) {
+        if (tasks.size() == 1 && isRunnable(tasks.getFirst())) {
+            return TaskFreshness.isDirty(state, service, tasks.getFirst());
+        }
+        List<Task> runnable = tasks.stream().filter(Updater::isRunnable).toList();
+        if (runnable.isEmpty()) {
+            // What ended for good is replaced by a new version all the same.
+            Task last = tasks.isEmpty() ? null : RestartSupervisor.lastServingTask(state, service, tasks);
+            return last != null
+                    && last.getDesiredState() != TaskState.REMOVE
+                    && TaskFreshness.isDirty(state, service, last);
+        }
+        return (runnable.size() > 1 || TaskFreshness.isDirty(state, service, runnable.getFirst()))
+                && !restarts.isUpdateAbandoned(state, service, tasks);
+    }
+
+    /** The progress of one update of one service to one version. */
+    private final class Run {
+        final Version version;
+        final Set<SlotKey> toDo = new LinkedHashSet<>();
+        /** Tasks that stay, and are to take over the constraints of the service. */
+        final Set<String> toConstrain = new LinkedHashSet<>();
+        /** In-flight slots, by the ID of the new task. */
+        final Map<String, SlotKey> inHand = new LinkedHashMap<>();
+
+        final Set<SlotKey> attempted = new HashSet<>();
+        int slotCount;
+
+        @Nullable
+        Instant wake;
+
+        private final Duration pause;
+        private final Duration monitor;
+        private final long parallelism;
+        private final UpdateOrder order;
+        private final FailureAction failureAction;
+        private final float failureRatioMax;
+        /** New tasks that were made by this update, with the time since when they run. */
+        private final Map<String, Instant> updated = new HashMap<>();
+
+        private final Set<String> toCheck = new LinkedHashSet<>();
+        private final List<Instant> pausesUntil = new ArrayList<>();
+        private final Set<String> failures = new LinkedHashSet<>();
+        private @Nullable Instant lastDone;
+
+        Run(Service service) {
+            boolean back = isRollingBack(service);
+            UpdateConfig config =
+                    back ? service.getSpec().getRollback() : service.getSpec().getUpdate();
+            boolean given =
+                    back ? service.getSpec().hasRollback() : service.getSpec().hasUpdate();
+            this.version = service.getSpecVersion();
+            this.failureAction = config.getFailureAction();
+            Duration delay = ProtoTimes.duration(config.getDelay());
+            this.pause = failureAction == FailureAction.CONTINUE || delay.compareTo(STARTUP_CHECK_DELAY) > 0
+                    ? delay
+                    : STARTUP_CHECK_DELAY;
+            Duration asked = config.hasMonitor() ? ProtoTimes.duration(config.getMonitor()) : Duration.ZERO;
+            Duration effective = asked.isZero() ? MONITOR_DEFAULT : asked;
+            this.monitor = delay.compareTo(effective) >= 0 ? delay.plusSeconds(1) : effective;
+            this.parallelism = !given ? 1 : config.getParallelism() == 0 ? Long.MAX_VALUE : config.getParallelism();
+            this.order = config.getOrder();
+            this.failureRatioMax = config.getMaxFailureRatio();
+        }
+
+        /** Reads from the state what was done of this update before. */
+        void resume(ClusterState state, Instant now, Service service, Collection<SlotKey> keys) {
+            UpdateStatus status = service.getUpdateStatus();
+            if (!isInProgress(service) || !status.hasStartedAt()) {
+                return;
+            }
+            Instant startedAt = ProtoTimes.instant(status.getStartedAt());
+            for (SlotKey key : keys) {
+                List<Task> tasks = slots.tasks(state, key);
+                Task newest = tasks.isEmpty() ? null : tasks.getLast();
+                // A task that was told to stop was abandoned, so its slot is still pending. Without task history, a
+                // task that is not running yet may be alone in its slot, like one added by scaling. It counts as
+                // in flight, which errs on the side of the parallelism limit.
+                boolean attempt = newest != null && (isRunnable(newest) || TaskStates.terminatedOnItsOwn(newest));
+                if (newest != null
+                        && attempt
+                        && !TaskStates.createdAt(newest).isBefore(startedAt)
+                        && !TaskFreshness.isDirty(state, service, newest)) {
+                    resume(now, key, newest);
+                }
+            }
+        }
+
+        private void resume(Instant now, SlotKey key, Task task) {
+            updated.put(task.getId(), Instant.MAX);
+            Instant changedAt = TaskStates.statusTime(task);
+            if (task.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
+                inHand.put(task.getId(), key);
+                return;
+            }
+            attempted.add(key);
+            lastDone = lastDone == null || lastDone.isBefore(changedAt) ? changedAt : lastDone;
+            if (task.getStatus().getState() == TaskState.RUNNING) {
+                updated.put(task.getId(), changedAt);
+                if (changedAt.plus(pause).isAfter(now)) {
+                    pausesUntil.add(changedAt.plus(pause));
+                }
+            } else if (TaskStates.terminatedOnItsOwn(task)
+                    && !changedAt.isAfter(TaskStates.createdAt(task).plus(monitor))) {
+                failures.add(task.getId());
+            }
+        }
+
+        /** Takes note of a change of a task; returns whether it matters to this update. */
+        boolean observe(Event<Task> event) {
+            String id = event.id();
+            boolean matters = inHand.containsKey(id);
+            if (matters) {
+                toCheck.add(id);
+            }
+            Task before = event.before();
+            Task after = event.after();
+            Instant runsSince = updated.get(id);
+            if (runsSince == null || before == null || after == null) {
+                return matters;
+            }
+            Instant at = ProtoTimes.instant(after.getMeta().getUpdatedAt());
+            if (after.getStatus().getState() == TaskState.RUNNING
+                    && before.getStatus().getState() != TaskState.RUNNING) {
+                updated.put(id, at);
+            } else if (TaskStates.terminatedOnItsOwn(after)
+                    && !TaskStates.isTerminal(before)
+                    && isRunnable(before)
+                    && (runsSince.equals(Instant.MAX) || !at.isAfter(runsSince.plus(monitor)))) {
+                failures.add(id);
+                return true;
+            }
+            return matters;
+        }
+
+        /** Does what can be done now; returns whether the update is over. */
+        boolean advance(Transaction transaction, Instant now, Service service) {
+            wake = null;
+            if (exceedsFailureRatio()) {
+                applyFailureAction(transaction, now, service);
+                return true;
+            }
+            for (String id : List.copyOf(toCheck)) {
+                checkInFlight(transaction, now, id);
+            }
+            toCheck.clear();
+            if (!constrain(transaction, service)) {
+                wake = now;
+                return false;
+            }
+            pausesUntil.removeIf(until -> !until.isAfter(now));
+            while (!toDo.isEmpty() && inHand.size() + pausesUntil.size() < parallelism) {
+                if (transaction.isFull()) {
+                    wake = now;
+                    return false;
+                }
+                SlotKey key = toDo.iterator().next();
+                toDo.remove(key);
+                begin(transaction, now, service, key);
+            }
+            if (!toDo.isEmpty() || !inHand.isEmpty() || awaitReplaced(transaction.state(), service)) {
+                wakeAfterPauses();
+                return false;
+            }
+            Instant end = lastDone == null || failureAction == FailureAction.CONTINUE ? now : lastDone.plus(monitor);
+            if (end.isAfter(now)) {
+                wake = end;
+                return false;
+            }
+            complete(transaction, now, service.getId());
+            return true;
+        }
+
+        /** Lets tasks take over the constraints of the service; returns false when there is more to do than fits. */
+        private boolean constrain(Transaction transaction, Service service) {
+            Iterator<String> ids = toConstrain.iterator();
+            while (ids.hasNext()) {
+                if (transaction.isFull()) {
+                    return false;
+                }
+                Task task = transaction.state().tasks().get(ids.next());
+                ids.remove();
+                if (task != null && hasOutdatedConstraints(transaction.state(), service, task)) {
+                    Task.Builder changed = task.toBuilder();
+                    changed.getSpecBuilder()
+                            .getPlacementBuilder()
+                            .clearConstraints()
+                            .addAllConstraints(
+                                    service.getSpec().getTask().getPlacement().getConstraintsList());
+                    transaction.put(Kind.TASK, changed.build());
+                }
+            }
+            return true;
+        }
+
+        /**
+         * Returns whether the node of a slot of a global service is there to run a new task; it may have gone
+         * meanwhile.
+         */
+        private static boolean mayHaveTask(ClusterState state, Service service, SlotKey key) {
+            Node node = state.nodes().get(key.nodeId());
+            return node != null
+                    && !TaskStates.evictsTasks(node)
+                    && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE
+                    && Constraints.match(
+                            Constraints.of(service.getSpec().getTask().getPlacement()), node);
+        }
+
+        private void wakeAfterPauses() {
+            for (Instant until : pausesUntil) {
+                wake = wake == null || until.isBefore(wake) ? until : wake;
+            }
+        }
+
+        private void checkInFlight(Transaction transaction, Instant now, String id) {
+            Task task = transaction.state().tasks().get(id);
+            if (task == null || !isRunnable(task) || task.getStatus().getStateValue() >= TaskState.RUNNING_VALUE) {
+                SlotKey key = inHand.remove(id);
+                boolean lost = task != null && !isRunnable(task) && !TaskStates.terminatedOnItsOwn(task);
+                if (key != null && (lost || !updated.containsKey(id)) && hasOnlyOutdated(transaction.state(), key)) {
+                    // The task predates this update, or was lost with its node: the slot has not had its attempt yet.
+                    toDo.add(key);
+                } else if (key != null) {
+                    done(now, key);
+                }
+            }
+        }
+
+        private boolean hasOnlyOutdated(ClusterState state, SlotKey key) {
+            Service service = state.services().get(key.serviceId());
+            List<Task> runnable =
+                    slots.tasks(state, key).stream().filter(Updater::isRunnable).toList();
+            return service != null && !runnable.isEmpty() && upToDate(state, service, runnable) == null;
+        }
+
+        private void done(Instant now, SlotKey key) {
+            attempted.add(key);
+            lastDone = now;
+            if (!pause.isZero()) {
+                pausesUntil.add(now.plus(pause));
+            }
+        }
+
+        private void begin(Transaction transaction, Instant now, Service service, SlotKey key) {
+            ClusterState state = transaction.state();
+            List<Task> tasks = slots.tasks(state, key);
+            if (!isDirty(state, service, tasks)
+                    || (TaskStates.isGlobal(service) && !mayHaveTask(state, service, key))) {
+                return;
+            }
+            Service current = markUpdating(transaction, now, service);
+            List<Task> runnable = tasks.stream().filter(Updater::isRunnable).toList();
+            Task kept = upToDate(state, service, runnable);
+            if (kept == null) {
+                boolean stopFirst = order != UpdateOrder.START_FIRST;
+                // Of what earlier updates left half done, one serves until the new task does.
+                stopOthers(transaction, runnable, stopFirst ? null : best(runnable));
+                Task made =
+                        slots.create(transaction, now, current, key, stopFirst ? TaskState.READY : TaskState.RUNNING);
+                updated.put(made.getId(), Instant.MAX);
+                inHand.put(made.getId(), key);
+                return;
+            }
+            boolean runs = kept.getStatus().getState() == TaskState.RUNNING;
+            if (runs || order != UpdateOrder.START_FIRST) {
+                stopOthers(transaction, runnable, kept);
+            }
+            if (runs) {
+                done(now, key);
+            } else {
+                inHand.put(kept.getId(), key);
+            }
+        }
+
+        /**
+         * Marks slots as in flight whose task failed before its turn and already has an up-to-date replacement that is
+         * not running yet; returns whether there are any.
+         */
+        private boolean awaitReplaced(ClusterState state, Service service) {
+            for (SlotKey key : slots.of(service.getId())) {
+                if (slots.size(key) > 1 && !attempted.contains(key)) {
+                    Task made = upToDate(
+                            state,
+                            service,
+                            slots.tasks(state, key).stream()
+                                    .filter(Updater::isRunnable)
+                                    .toList());
+                    if (made != null && made.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
+                        inHand.put(made.getId(), key);
+                    }
+                }
+            }
+            return !inHand.isEmpty();
+        }
+
+        private Service markUpdating(Transaction transaction, Instant now, Service service) {
+            Service current = transaction.state().services().get(service.getId());
+            if (current == null || current.hasUpdateStatus()) {
+                return current == null ? service : current;
+            }
+            return transaction.put(
+                    Kind.SERVICE,
+                    current.toBuilder()
+                            .setUpdateStatus(UpdateStatus.newBuilder()
+                                    .setState(UpdateState.UPDATING)
+                                    .setStartedAt(ProtoTimes.timestamp(now))
+                                    .setMessage("update in progress"))
+                            .build());
+        }
+
+        private boolean exceedsFailureRatio() {
+            return failureAction != FailureAction.CONTINUE
+                    && !failures.isEmpty()
+                    && (float) failures.size() / Math.max(1, slotCount) > failureRatioMax;
+        }
+
+        private void applyFailureAction(Transaction transaction, Instant now, Service service) {
+            String task = failures.stream().reduce((first, second) -> second).orElse("");
+            String reason = " due to failure or early termination of task " + task;
+            boolean back = isRollingBack(service);
+            String gone = failureAction == FailureAction.ROLLBACK && service.hasPreviousSpec()
+                    ? Lookups.missingReference(transaction.state(), service.getPreviousSpec())
+                    : null;
+            Service.Builder changed = service.toBuilder();
+            UpdateStatus.Builder status = changed.getUpdateStatusBuilder();
+            if (!status.hasStartedAt()) {
+                status.setStartedAt(ProtoTimes.timestamp(now));
+            }
+            if (back) {
+                status.setState(UpdateState.ROLLBACK_PAUSED).setMessage("rollback paused" + reason);
+            } else if (failureAction == FailureAction.ROLLBACK && service.hasPreviousSpec() && gone == null) {
+                status.setState(UpdateState.ROLLBACK_STARTED).setMessage("update rolled back" + reason);
+                changed.setSpec(service.getPreviousSpec())
+                        .setSpecVersion(service.getPreviousSpecVersion())
+                        .clearPreviousSpec()
+                        .clearPreviousSpecVersion();
+            } else {
+                String obstacle = gone == null
+                        ? ""
+                        : "; it cannot be rolled back because " + gone + " of the previous spec no longer exists";
+                status.setState(UpdateState.PAUSED).setMessage("update paused" + reason + obstacle);
+            }
+            transaction.put(Kind.SERVICE, changed.build());
+        }
+
+        private void complete(Transaction transaction, Instant now, String serviceId) {
+            Service service = transaction.state().services().get(serviceId);
+            if (service == null) {
+                return;
+            }
+            UpdateStatus.Builder status = service.getUpdateStatus().toBuilder();
+            switch (status.getState()) {
+                case UPDATING -> status.setState(UpdateState.COMPLETED).setMessage("update completed");
+                case ROLLBACK_STARTED ->
+                    status.setState(UpdateState.ROLLBACK_COMPLETED).setMessage("rollback completed");
+                default -> {
+                    return;
+                }
+            }
+            transaction.put(
+                    Kind.SERVICE,
+                    service.toBuilder()
+                            .setUpdateStatus(status.setCompletedAt(ProtoTimes.timestamp(now)))
+                            .build());
+        }
+    }
+}

@@ -1,0 +1,544 @@
+package io.skep.control.scheduler;
+
+import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.GenericResource;
+import io.skep.wire.Node;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import io.skep.wire.Version;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assigns pending tasks to nodes.
+ *
+ * <p>The pending tasks of one service version form a group and are placed together. A group is tried as soon as it
+ * gains a task. Tasks that cannot be placed report the reason in their status and are retried
+ * {@value #RETRY_DELAY_MILLIS} ms after a node changes or a task acquires or releases resources, so that a burst of
+ * changes costs one attempt. Preassigned tasks (global services, network attachments) are only checked against their
+ * node.
+ *
+ * <p><b>The result</b> is the same as evaluating every node for every group and picking the best eligible one; tests
+ * compare this class with that reference algorithm. <b>The implementation</b> avoids the full scan:
+ *
+ * <ul>
+ *   <li>{@link NodeLoads} incrementally tracks the resources used on each node and which nodes changed recently. Task
+ *       counts are kept per service, only for nodes that have its tasks.
+ *   <li>Many groups share one {@link NodeRequirement}. The nodes that meet it form a {@link NodePool}, built on first
+ *       use and later updated from the changed nodes. Its {@link NodeTournament}s order nodes by task count, so picking
+ *       the best node and counting its new task take logarithmic time. Equality constraints find a pool's nodes through
+ *       the {@link NodeIndex}.
+ *   <li>{@link GroupPlacement} handles the per-service criteria: the usually few nodes that have tasks or failures of
+ *       the service are temporarily removed from the tournament trees.
+ *   <li>Rejection reasons are computed only when no node is eligible. {@link NodeRejections} caches them per node, so a
+ *       retry evaluates only changed nodes, and groups with equal filters share the cache. While no node is eligible
+ *       and the reasons are unchanged, a retry has no per-task cost.
+ * </ul>
+ *
+ * <p>Placing a task costs O(log nodes), and a group costs O(tasks of its service). An uncached requirement costs
+ * O(nodes), as does the first unschedulable task.
+ *
+ * <p><b>Bounds.</b> All pools except the newest together hold at most {@value #POOLED_PER_NODE_MAX} entries per node.
+ * Reasons are cached for {@value #REASONS_MAX} node-group pairs plus the newest group. Both caches use LRU eviction.
+ * Failures expire after five minutes. All other data belongs to an existing node, service or task and is removed with
+ * it. The constructor rebuilds everything from the state.
+ */
+public final class Scheduler implements Loop {
+    static final int RETRY_DELAY_MILLIS = 50;
+    /** From this many recent failures of a version of a service on, a node is the last choice for it. */
+    static final int FAILURES_MAX = 5;
+
+    private static final int POOLED_PER_NODE_MAX = 8;
+    private static final int REASONS_MAX = 4_000_000;
+    private static final Duration RETRY_DELAY = Duration.ofMillis(RETRY_DELAY_MILLIS);
+    private static final String ASSIGNED = "scheduler assigned task to node";
+    private static final String CONFIRMED = "scheduler confirmed task can run on preassigned node";
+
+    /** Identifies tasks with the same spec: those of one service version, or one task without a service. */
+    private record Group(String serviceId, Version version, String taskId) {
+        static Group of(Task task) {
+            String service = task.getServiceId();
+            return new Group(service, task.getSpecVersion(), service.isEmpty() ? task.getId() : "");
+        }
+    }
+
+    /** The pending tasks of a group and the reason why they are pending. */
+    private static final class PendingGroup {
+        final Map<String, Task> tasks = new LinkedHashMap<>();
+        /** What all tasks that waited at the last try give as reason, unless some came or changed since. */
+        @Nullable
+        String explained;
+
+        void put(Task task) {
+            tasks.put(task.getId(), task);
+            if (explained != null && !explained.equals(task.getStatus().getErr())) {
+                explained = null;
+            }
+        }
+    }
+
+    /** Caches the filters of the last task, which the following tasks usually share. */
+    private static final class LastFilters {
+        private @Nullable Task task;
+        private @Nullable NodeFilters filters;
+
+        NodeFilters of(Task asking) {
+            NodeFilters known = filters;
+            if (known == null || task == null || !isAlike(task, asking)) {
+                known = NodeFilters.of(asking);
+                filters = known;
+            }
+            task = asking;
+            return known;
+        }
+
+        private static boolean isAlike(Task a, Task b) {
+            return a.getServiceId().equals(b.getServiceId())
+                    && a.getSpec().equals(b.getSpec())
+                    && a.getEndpoint().equals(b.getEndpoint())
+                    && a.getLogDriver().equals(b.getLogDriver())
+                    && a.getNetworksCount() == 0
+                    && b.getNetworksCount() == 0;
+        }
+    }
+
+    private record Failure(Task task, Instant at) {}
+
+    private final NodeLoads loads = new NodeLoads();
+    private final NodeIndex index = new NodeIndex(loads);
+    /** For each service the number of its wanted tasks on each node. */
+    private final Map<String, SlotCounts> ofService = new HashMap<>();
+
+    private final TaskFailureHistory failures = new TaskFailureHistory();
+    private final LruCache<NodeRequirement, NodePool> pools = new LruCache<>(NodePool::size);
+    private final LruCache<NodeFilters, NodeRejections> rejections = new LruCache<>(NodeRejections::size);
+    private final LastFilters lastFilters = new LastFilters();
+    /** Tasks that were counted when they were written, before the event of it came. */
+    private final Set<Task> countedAhead = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    private final Map<Group, PendingGroup> waiting = new LinkedHashMap<>();
+    private final Set<Group> groupsToTry = new LinkedHashSet<>();
+    private final Map<String, Set<String>> boundByNode = new HashMap<>();
+    private final Set<String> boundToTry = new LinkedHashSet<>();
+    private final Set<String> neverStarted = new LinkedHashSet<>();
+    private boolean capacityChanged;
+    private @Nullable Instant retryAt;
+
+    public Scheduler(ClusterState state, Instant now) {
+        for (Node node : state.nodes().values()) {
+            setNode(node.getId(), node);
+        }
+        List<Failure> failed = new ArrayList<>();
+        for (Task task : state.tasks().values()) {
+            count(null, task);
+            trackPending(null, task);
+            if (failed(task)) {
+                Instant failedAt = ProtoTimes.instant(task.getMeta().getUpdatedAt());
+                if (failedAt.plus(TaskFailureHistory.REMEMBERED_FOR).isAfter(now)) {
+                    failed.add(new Failure(task, failedAt));
+                }
+            }
+        }
+        failed.sort(Comparator.comparing(Failure::at));
+        failed.forEach(failure -> recordFailure(failure.task(), failure.at()));
+        capacityChanged = false;
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        Event<Node> node = event.as(Kind.NODE);
+        if (node != null) {
+            observeNode(node);
+        }
+        Event<Task> task = event.as(Kind.TASK);
+        if (task != null) {
+            observeTask(task.before(), task.after() == null ? asOrphaned(task.object()) : task.after());
+        }
+    }
+
+    private void observeNode(Event<Node> event) {
+        if (Nodes.affectsPlacement(event)) {
+            setNode(event.id(), event.after());
+            capacityChanged = true;
+            boundToTry.addAll(boundByNode.getOrDefault(event.id(), Set.of()));
+        }
+    }
+
+    private void setNode(String id, @Nullable Node node) {
+        NodeLoad load = loads.getOrCreate(id);
+        load.setNode(node, loads.changeCount());
+        loads.markChanged(load);
+    }
+
+    private void observeTask(@Nullable Task before, Task after) {
+        if (!countedAhead.remove(after)) {
+            count(before, after);
+        }
+        trackPending(before, after);
+        if (failed(after) && (before == null || !TaskStates.isTerminal(before))) {
+            recordFailure(after, ProtoTimes.instant(after.getMeta().getUpdatedAt()));
+        }
+    }
+
+    private void recordFailure(Task failed, Instant at) {
+        NodeLoad load = loads.get(failed.getNodeId());
+        if (load != null) {
+            failures.add(failed, load, at);
+        }
+    }
+
+    private static boolean failed(Task task) {
+        return !task.getNodeId().isEmpty()
+                && switch (task.getStatus().getState()) {
+                    case FAILED, REJECTED -> true;
+                    default -> false;
+                };
+    }
+
+    private static Task asOrphaned(Task task) {
+        return task.toBuilder()
+                .setStatus(TaskStatus.newBuilder().setState(TaskState.ORPHANED))
+                .build();
+    }
+
+    /** Takes note of whether a task waits. */
+    private void trackPending(@Nullable Task before, Task task) {
+        String id = task.getId();
+        boolean waits = task.getStatus().getState() == TaskState.PENDING && TaskStates.isDesired(task);
+        boolean waited = before != null && before.getStatus().getState() == TaskState.PENDING;
+        if (before != null
+                && waited
+                && before.getNodeId().isEmpty()
+                && (!waits || !task.getNodeId().isEmpty() || !Group.of(before).equals(Group.of(task)))) {
+            stopWaiting(Group.of(before), id);
+        }
+        if (waits && task.getNodeId().isEmpty()) {
+            Group group = Group.of(task);
+            PendingGroup tasks = waiting.computeIfAbsent(group, key -> new PendingGroup());
+            if (!tasks.tasks.containsKey(id) || !waited) {
+                groupsToTry.add(group);
+            }
+            tasks.put(task);
+        } else if (waits) {
+            if (boundByNode
+                            .computeIfAbsent(task.getNodeId(), key -> new LinkedHashSet<>())
+                            .add(id)
+                    || !waited) {
+                boundToTry.add(id);
+            }
+        } else if (!task.getNodeId().isEmpty()) {
+            stopWaitingFor(task.getNodeId(), id);
+        }
+        if (isShutDownUnassigned(task)) {
+            neverStarted.add(id);
+        }
+    }
+
+    private static boolean isShutDownUnassigned(Task task) {
+        return task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE
+                && task.getDesiredState() == TaskState.SHUTDOWN;
+    }
+
+    private void stopWaiting(Group group, String taskId) {
+        PendingGroup tasks = waiting.get(group);
+        if (tasks != null && tasks.tasks.remove(taskId) != null && tasks.tasks.isEmpty()) {
+            waiting.remove(group);
+            groupsToTry.remove(group);
+        }
+    }
+
+    private void stopWaitingFor(String nodeId, String taskId) {
+        Set<String> bound = boundByNode.get(nodeId);
+        if (bound != null && bound.remove(taskId) && bound.isEmpty()) {
+            boundByNode.remove(nodeId);
+        }
+    }
+
+    /** Counts what a task takes from its node now instead of what it took before. */
+    private void count(@Nullable Task before, Task after) {
+        boolean took = before != null && usesNodeResources(before);
+        boolean takes = usesNodeResources(after);
+        if ((!took && !takes) || (took && takes && before != null && usesSameResources(before, after))) {
+            return;
+        }
+        if (took && before != null) {
+            NodeLoad load = loads.getOrCreate(before.getNodeId());
+            if (TaskStates.isDesired(before)) {
+                countOfService(before.getServiceId(), load, -1);
+            }
+            load.remove(before);
+            loads.markChanged(load);
+            capacityChanged = true;
+            boundToTry.addAll(boundByNode.getOrDefault(before.getNodeId(), Set.of()));
+        }
+        if (takes) {
+            NodeLoad load = loads.getOrCreate(after.getNodeId());
+            load.add(after);
+            if (TaskStates.isDesired(after)) {
+                countOfService(after.getServiceId(), load, 1);
+            }
+            loads.markChanged(load);
+            // No waiting task gains a node by this, but the reason that it gives may change.
+            capacityChanged = true;
+            boundToTry.addAll(boundByNode.getOrDefault(after.getNodeId(), Set.of()));
+        }
+    }
+
+    private void countOfService(String serviceId, NodeLoad load, int change) {
+        SlotCounts counts = ofService.computeIfAbsent(serviceId, id -> new SlotCounts());
+        counts.add(load.slot(), change);
+        if (counts.isEmpty()) {
+            ofService.remove(serviceId);
+        }
+    }
+
+    /** Returns whether a task takes something from its node. */
+    public static boolean usesNodeResources(Task task) {
+        return !task.getNodeId().isEmpty()
+                && task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE
+                && !TaskStates.isTerminal(task);
+    }
+
+    private static boolean usesSameResources(Task before, Task after) {
+        return before.getNodeId().equals(after.getNodeId())
+                && TaskStates.isDesired(before) == TaskStates.isDesired(after)
+                && before.getSpec().equals(after.getSpec())
+                && before.getEndpoint().equals(after.getEndpoint())
+                && before.getAssignedGenericResourcesList().equals(after.getAssignedGenericResourcesList());
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        failures.expire(now);
+        while (!neverStarted.isEmpty() && !transaction.isFull()) {
+            shutDownUnassigned(transaction, now, removeFirst(neverStarted));
+        }
+        while (!boundToTry.isEmpty() && !transaction.isFull()) {
+            confirm(transaction, now, removeFirst(boundToTry));
+        }
+        if (capacityChanged && !waiting.isEmpty() && retryAt == null) {
+            retryAt = now.plus(RETRY_DELAY);
+        }
+        capacityChanged = false;
+        if (retryAt != null && !retryAt.isAfter(now)) {
+            retryAt = null;
+            groupsToTry.addAll(waiting.keySet());
+        }
+        while (!groupsToTry.isEmpty() && !transaction.isFull()) {
+            Group group = removeFirst(groupsToTry);
+            PendingGroup tasks = waiting.get(group);
+            if (tasks != null && !place(transaction, now, group, tasks)) {
+                groupsToTry.add(group);
+            }
+        }
+    }
+
+    private static <T> T removeFirst(Set<T> set) {
+        Iterator<T> iterator = set.iterator();
+        T first = iterator.next();
+        iterator.remove();
+        return first;
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return retryAt;
+    }
+
+    /** Visits a node together with a task's filters. */
+    @FunctionalInterface
+    public interface NodeVisitor {
+        /**
+         * Is shown one.
+         *
+         * @param ofService how many tasks of the service the node has
+         */
+        void visit(NodeLoad load, NodeFilters filters, int ofService);
+    }
+
+    /** Shows each node as it is looked at for a task. */
+    public void forEachNode(Task task, NodeVisitor visitor) {
+        NodeFilters filters = lastFilters.of(task);
+        loads.forEach(load -> visit(task, filters, load, visitor));
+    }
+
+    /** Shows one node, if it is there, as {@link #forEachNode} does. */
+    public void visitNode(Task task, String nodeId, NodeVisitor visitor) {
+        visit(task, lastFilters.of(task), loads.get(nodeId), visitor);
+    }
+
+    private void visit(Task task, NodeFilters filters, @Nullable NodeLoad load, NodeVisitor visitor) {
+        if (load != null && load.node() != null) {
+            visitor.visit(load, filters, countOn(load, task));
+        }
+    }
+
+    /** Returns how much is kept for nodes, services and tasks, besides what has a bound of its own. */
+    int retainedEntries() {
+        return loads.size()
+                + ofService.size()
+                + failures.size()
+                + countedAhead.size()
+                + waiting.size()
+                + groupsToTry.size()
+                + boundByNode.size()
+                + boundToTry.size()
+                + neverStarted.size();
+    }
+
+    /** Ends a task that was given up before any node knew of it: nobody else would. */
+    private void shutDownUnassigned(Transaction transaction, Instant now, String taskId) {
+        Task task = transaction.state().tasks().get(taskId);
+        if (task != null && isShutDownUnassigned(task)) {
+            TaskStatus status = status(TaskState.SHUTDOWN, "shut down before it was assigned to a node", now);
+            transaction.put(Kind.TASK, task.toBuilder().setStatus(status).build());
+        }
+    }
+
+    private static TaskStatus status(TaskState state, String message, Instant now) {
+        return TaskStatus.newBuilder()
+                .setState(state)
+                .setTimestamp(ProtoTimes.timestamp(now))
+                .setMessage(message)
+                .build();
+    }
+
+    private void confirm(Transaction transaction, Instant now, String taskId) {
+        Task task = transaction.state().tasks().get(taskId);
+        if (task == null || task.getStatus().getState() != TaskState.PENDING || !TaskStates.isDesired(task)) {
+            return;
+        }
+        NodeLoad load = loads.get(task.getNodeId());
+        if (load == null || load.node() == null) {
+            // Who removes the node lets its tasks go.
+            explain(transaction, now, task, "");
+            return;
+        }
+        NodeFilter reason = lastFilters.of(task).rejection(load, countOn(load, task));
+        if (reason != null) {
+            explain(transaction, now, task, reason.explain(1));
+            return;
+        }
+        assign(transaction, task, load, status(TaskState.ASSIGNED, CONFIRMED, now));
+    }
+
+    private int countOn(NodeLoad load, Task task) {
+        SlotCounts counts = ofService.get(task.getServiceId());
+        return counts == null ? 0 : counts.get(load.slot());
+    }
+
+    /** Tries to place the tasks of a group; returns false when it had to stop before the last of them. */
+    private boolean place(Transaction transaction, Instant now, Group group, PendingGroup waitingTasks) {
+        Task sample = waitingTasks.tasks.values().iterator().next();
+        NodeFilters filters = lastFilters.of(sample);
+        // Stays the same object while tasks are counted, even if it is empty at first.
+        SlotCounts counts = ofService.computeIfAbsent(group.serviceId(), id -> new SlotCounts());
+        NodeRejections rejected = rejections.get(filters);
+        boolean done = (rejected != null && !rejected.acceptsAny(counts))
+                ? explain(transaction, now, waitingTasks, rejected)
+                : place(transaction, now, waitingTasks, filters, counts);
+        if (counts.isEmpty()) {
+            ofService.remove(group.serviceId());
+        }
+        return done;
+    }
+
+    private boolean place(
+            Transaction transaction, Instant now, PendingGroup waitingTasks, NodeFilters filters, SlotCounts counts) {
+        Task sample = waitingTasks.tasks.values().iterator().next();
+        NodePool pool = pools.getOrCreate(
+                filters.requirement(),
+                requirement -> new NodePool(requirement, loads, index),
+                (long) POOLED_PER_NODE_MAX * loads.size());
+        pool.catchUp();
+        GroupPlacement placement = new GroupPlacement(pool, loads, filters, counts, failures, sample, now);
+        TaskStatus status = status(TaskState.ASSIGNED, ASSIGNED, now);
+        boolean done = true;
+        boolean full = false;
+        for (Task task : waitingTasks.tasks.values()) {
+            if (transaction.isFull()) {
+                done = false;
+                break;
+            }
+            NodeLoad load = placement.takeBestNode();
+            if (load == null) {
+                full = true;
+                break;
+            }
+            assign(transaction, task, load, status);
+            placement.offerAgain(load);
+        }
+        placement.finish();
+        if (full) {
+            NodeRejections rejected =
+                    rejections.getOrCreate(filters, unknown -> new NodeRejections(unknown, loads), REASONS_MAX);
+            rejected.acceptsAny(counts);
+            done = explain(transaction, now, waitingTasks, rejected);
+        }
+        return done;
+    }
+
+    private void assign(Transaction transaction, Task task, NodeLoad load, TaskStatus status) {
+        Task.Builder assigned = task.toBuilder().setNodeId(load.nodeId()).setStatus(status);
+        List<GenericResource> claimed = load.claim(task.getSpec().getResources().getReservations());
+        if (claimed != null) {
+            assigned.clearAssignedGenericResources().addAllAssignedGenericResources(claimed);
+        }
+        Task written = transaction.put(Kind.TASK, assigned.build());
+        count(task, written);
+        countedAhead.add(written);
+    }
+
+    /** Tells the tasks that still wait why; returns false when it had to stop before the last of them. */
+    private boolean explain(Transaction transaction, Instant now, PendingGroup waitingTasks, NodeRejections rejected) {
+        String reasons = rejected.explanation();
+        String why = reasons.isEmpty() ? "no suitable node" : "no suitable node (" + reasons + ")";
+        if (why.equals(waitingTasks.explained)) {
+            return true;
+        }
+        for (Task task : waitingTasks.tasks.values()) {
+            if (transaction.isFull()) {
+                return false;
+            }
+            Task current = transaction.state().tasks().get(task.getId());
+            // Those that got a node a moment ago are still in the list.
+            if (current != null && current.getNodeId().isEmpty()) {
+                explain(transaction, now, current, why);
+            }
+        }
+        waitingTasks.explained = why;
+        return true;
+    }
+
+    private void explain(Transaction transaction, Instant now, Task task, String why) {
+        if (!task.getStatus().getErr().equals(why)) {
+            transaction.put(
+                    Kind.TASK,
+                    task.toBuilder()
+                            .setStatus(task.getStatus().toBuilder()
+                                    .setTimestamp(ProtoTimes.timestamp(now))
+                                    .setErr(why))
+                            .build());
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package io.skep.control.scheduler;
+
+import io.skep.control.model.EngineVersion;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.Node;
+import io.skep.wire.TaskSpec;
+import java.util.List;
+
+/** A part of a task spec that older nodes would ignore. Tasks that use it are placed only on nodes that support it. */
+public enum TaskFeature {
+    SWAP_LIMITS("--memory-swap and --memory-swappiness", FeatureLevel.ACCESS_AND_REGISTRY, 29);
+
+    private final String options;
+    private final int level;
+    private final int dockerMajor;
+
+    TaskFeature(String options, int level, int dockerMajor) {
+        this.options = options;
+        this.level = level;
+        this.dockerMajor = dockerMajor;
+    }
+
+    static List<TaskFeature> usedBy(TaskSpec spec) {
+        return spec.getResources().hasSwapBytes() || spec.getResources().hasMemorySwappiness()
+                ? List.of(SWAP_LIMITS)
+                : List.of();
+    }
+
+    boolean isSupportedBy(Node node) {
+        if (NodeCapabilities.isSkep(node)) {
+            return NodeCapabilities.featureLevel(node) >= level;
+        }
+        EngineVersion version = EngineVersion.of(node);
+        return version == null || version.major() >= dockerMajor;
+    }
+
+    public String requirement() {
+        return options + " need Skep with feature level " + level + " or Docker Engine " + dockerMajor;
+    }
+}

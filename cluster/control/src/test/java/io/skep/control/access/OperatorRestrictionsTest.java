@@ -1,0 +1,126 @@
+package io.skep.control.access;
+
+import static io.skep.control.ControlFixtures.ids;
+import static io.skep.control.ControlFixtures.name;
+import static io.skep.control.ControlFixtures.network;
+import static io.skep.control.ControlFixtures.task;
+import static io.skep.control.ControlFixtures.world;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.control.ControlFixtures;
+import io.skep.control.ReplicatedTestState;
+import io.skep.control.TestLeader;
+import io.skep.store.Kind;
+import io.skep.wire.Access;
+import io.skep.wire.AccessRule;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.Command;
+import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.Driver;
+import io.skep.wire.Mount;
+import io.skep.wire.Network;
+import io.skep.wire.NetworkAttachment;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests host access that is denied to an operator of the stack shop. */
+class OperatorRestrictionsTest {
+    private static final ApiCaller ANNA = ApiCaller.newBuilder().setName("anna").build();
+
+    private final ReplicatedTestState world = world();
+    private final TestLeader leader = new TestLeader(world, ids(1));
+
+    @BeforeEach
+    void enableAccessControl() {
+        leader.change(transaction -> transaction.put(
+                Kind.CLUSTER,
+                ControlFixtures.cluster()
+                        .setAccess(Access.newBuilder()
+                                .setEnabled(true)
+                                .addRules(AccessRule.newBuilder()
+                                        .setSubject("anna")
+                                        .setRole(Role.OPERATOR)
+                                        .addStacks("shop")))
+                        .build()));
+    }
+
+    private static ServiceSpec.Builder spec(String name) {
+        ServiceSpec.Builder spec = ControlFixtures.spec(name, 1);
+        spec.setAnnotations(name(name).putLabels(CallerPermissions.STACK_LABEL, "shop"));
+        return spec;
+    }
+
+    /** Returns why a service is refused, or null. */
+    private @Nullable String refusal(Consumer<ServiceSpec.Builder> asked) {
+        ServiceSpec.Builder spec = spec("shop_web");
+        asked.accept(spec);
+        CommandPolicy.Denial refusal = CommandPolicy.denial(
+                world.state(),
+                Command.newBuilder()
+                        .setCaller(ANNA)
+                        .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec))
+                        .build());
+        return refusal == null ? null : refusal.text();
+    }
+
+    private @Nullable String refusalOfVolume(String name) {
+        return refusal(spec -> spec.getTaskBuilder()
+                .getContainerBuilder()
+                .addMounts(Mount.newBuilder()
+                        .setType(Mount.Type.VOLUME)
+                        .setSource(name)
+                        .setTarget("/data")));
+    }
+
+    @Test
+    void deniesVolumeNamedExactlyLikeStack() {
+        assertThat(refusalOfVolume("shop_data")).isNull();
+        assertThat(refusalOfVolume("shop")).contains("volume shop does not belong to the service's stack");
+    }
+
+    private @Nullable String refusalOfLogOption(String driver, String option) {
+        return refusal(spec -> spec.getTaskBuilder()
+                .setLogDriver(Driver.newBuilder().setName(driver).putOptions(option, "1")));
+    }
+
+    /** It may be one that sends logs elsewhere, and then the option would say where. */
+    @Test
+    void deniesDestinationOptionsForDefaultLogDriver() {
+        assertThat(refusalOfLogOption("", "max-size")).isNull();
+        assertThat(refusalOfLogOption("json-file", "max-size")).isNull();
+        assertThat(refusalOfLogOption("", "syslog-address")).contains("it sets the log option syslog-address");
+    }
+
+    /** Clients of earlier versions name networks beside the task, so nothing in the task tells of them. */
+    @Test
+    void deniesExecInTaskOnForeignNetwork() {
+        Service service = ControlFixtures.service("shop_agent", 1)
+                .setSpec(spec("shop_agent"))
+                .build();
+        Network.Builder ingress = network("ingress").setId("ingress");
+        ingress.getSpecBuilder().setIngress(true);
+        Network others = network("bank_net").setId("others").build();
+        Task own = task("task", service, 1)
+                .addNetworks(NetworkAttachment.newBuilder().setNetwork(ingress))
+                .build();
+        Task between = own.toBuilder()
+                .addNetworks(NetworkAttachment.newBuilder().setNetwork(others))
+                .build();
+        leader.change(transaction -> {
+            transaction.put(Kind.NETWORK, ingress.build());
+            transaction.put(Kind.NETWORK, others);
+            transaction.put(Kind.SERVICE, service);
+        });
+        CallerPermissions rights = CallerPermissions.of(CallerPermissions.access(world.state()), ANNA);
+
+        assertThat(CommandPolicy.execDenial(world.state(), rights, own)).isNull();
+        assertThat(CommandPolicy.execDenial(world.state(), rights, between))
+                .contains("does not belong to one of your stacks");
+    }
+}

@@ -1,0 +1,104 @@
+package io.skep.control.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.control.command.RegistryCommands;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
+import io.skep.wire.ContainerSpec;
+import io.skep.wire.Registry;
+import io.skep.wire.RegistryImage;
+import io.skep.wire.RegistryImages;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.TaskSpec;
+import io.skep.wire.UpdateRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class RegistryExpiryTest {
+    private static final Instant PUSHED = Instant.parse("2026-01-01T00:00:00Z");
+
+    private static String digest(int number) {
+        return "sha256:" + String.valueOf(number).repeat(64);
+    }
+
+    private static RegistryImage.Builder image(String id, int digest) {
+        return RegistryImage.newBuilder().setId(id).setDigest(digest(digest));
+    }
+
+    private static ClusterState state(int keepDays) {
+        Transaction transaction = new Transaction(ClusterState.empty(), PUSHED);
+        transaction.put(
+                Kind.CLUSTER,
+                Cluster.newBuilder()
+                        .setId("cluster")
+                        .setRegistry(Registry.newBuilder()
+                                .setEnabled(true)
+                                .setPort(5000)
+                                .setKeepDays(keepDays))
+                        .build());
+        // 1 lost its tag, 2 is an index with 3, 4 says something of 3, 5 is what a service runs without a tag.
+        transaction.put(Kind.REGISTRY_IMAGE, image("app@" + digest(1), 1).build());
+        transaction.put(
+                Kind.REGISTRY_IMAGE,
+                image("app@" + digest(2), 2).addManifests(digest(3)).build());
+        transaction.put(
+                Kind.REGISTRY_IMAGE, image("app:1", 2).addManifests(digest(3)).build());
+        transaction.put(Kind.REGISTRY_IMAGE, image("app@" + digest(3), 3).build());
+        transaction.put(
+                Kind.REGISTRY_IMAGE,
+                image("app@" + digest(4), 4).setSubject(digest(3)).build());
+        transaction.put(Kind.REGISTRY_IMAGE, image("app@" + digest(5), 5).build());
+        transaction.put(
+                Kind.SERVICE,
+                Service.newBuilder()
+                        .setId("service")
+                        .setSpec(ServiceSpec.newBuilder()
+                                .setTask(TaskSpec.newBuilder()
+                                        .setContainer(ContainerSpec.newBuilder()
+                                                .setImage("localhost:5000/app:0@" + digest(5)))))
+                        .build());
+        return transaction.commit();
+    }
+
+    @Test
+    void untaggedManifestExpiresAfterAWeek() {
+        assertThat(RegistryExpiry.expiredImages(state(0), PUSHED.plus(Duration.ofDays(6))))
+                .isEmpty();
+        assertThat(RegistryExpiry.expiredImages(state(0), PUSHED.plus(Duration.ofDays(8))))
+                .containsExactly("app@" + digest(1));
+    }
+
+    @Test
+    void expiryCountsFromUntagging() {
+        Instant overwritten = PUSHED.plus(Duration.ofDays(30));
+        Transaction transaction = new Transaction(state(0), overwritten);
+        new RegistryCommands()
+                .update(
+                        transaction,
+                        UpdateRegistry.newBuilder()
+                                .setPut(RegistryImages.newBuilder()
+                                        .addImages(image("app@" + digest(6), 6))
+                                        .addImages(image("app:1", 6)))
+                                .build());
+        ClusterState state = transaction.commit();
+
+        assertThat(RegistryExpiry.expiredImages(state, overwritten.plus(Duration.ofDays(6))))
+                .containsExactly("app@" + digest(1));
+        assertThat(RegistryExpiry.expiredImages(state, overwritten.plus(Duration.ofDays(8))))
+                .containsExactly("app@" + digest(1), "app@" + digest(2), "app@" + digest(3), "app@" + digest(4));
+    }
+
+    @Test
+    void tagsExpireAfterRetentionPeriod() {
+        assertThat(RegistryExpiry.expiredImages(state(30), PUSHED.plus(Duration.ofDays(29))))
+                .containsExactly("app@" + digest(1));
+        assertThat(RegistryExpiry.expiredImages(state(30), PUSHED.plus(Duration.ofDays(31))))
+                .containsExactly(
+                        "app:1", "app@" + digest(1), "app@" + digest(2), "app@" + digest(3), "app@" + digest(4));
+    }
+}

@@ -1,0 +1,134 @@
+package io.skep.control.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestLeader;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.store.Consensus.Member;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.wire.AccessRule;
+import io.skep.wire.Command;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.PluginDescription;
+import io.skep.wire.Registry;
+import io.skep.wire.UpdateAccess;
+import io.skep.wire.UpdateNodeRequest;
+import io.skep.wire.UpdateRegistry;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+class FeatureGateTest {
+    private final TestLeader leader = new TestLeader(
+            ControlFixtures.world(
+                    node("oak", 1, NodeRole.MANAGER),
+                    node("elm", 1, NodeRole.MANAGER),
+                    node("ash", 2, NodeRole.MANAGER),
+                    node("fir", 1, NodeRole.WORKER)),
+            ControlFixtures.ids(1));
+
+    FeatureGateTest() {
+        leader.members = List.of(member("oak", true), member("elm", false), member("ash", false));
+    }
+
+    private static Member member(String id, boolean leads) {
+        return new Member(id, id + ":2377", true, leads, true);
+    }
+
+    /** Returns a node as the release of that level describes itself. */
+    private static Node node(String id, int level, NodeRole role) {
+        Node.Builder node = ControlFixtures.node(id).setRole(role);
+        node.getSpecBuilder().setDesiredRole(role);
+        node.getDescriptionBuilder()
+                .setHostname(id)
+                .setFeatureLevel(level < FeatureLevel.REPORTED ? 0 : level)
+                .getEngineBuilder()
+                .putLabels(NodeCapabilities.LABEL, "0.1.0")
+                .clearPlugins();
+        if (level > 1) {
+            node.getDescriptionBuilder().addAddresses("192.0.2.1");
+        }
+        return node.build();
+    }
+
+    private void upgrade(String id, int level) {
+        NodeRole role = Objects.requireNonNull(leader.state().nodes().get(id)).getRole();
+        leader.change(transaction -> transaction.put(Kind.NODE, node(id, level, role)));
+    }
+
+    private static Command.Builder registry(boolean enabled) {
+        return Command.newBuilder()
+                .setUpdateRegistry(UpdateRegistry.newBuilder()
+                        .setSettings(Registry.newBuilder().setEnabled(enabled).setPort(5000)));
+    }
+
+    private Command.Builder promote(String id) {
+        Node node = Objects.requireNonNull(leader.state().nodes().get(id));
+        return Command.newBuilder()
+                .setUpdateNode(UpdateNodeRequest.newBuilder()
+                        .setNodeId(id)
+                        .setNodeVersion(node.getMeta().getVersion())
+                        .setSpec(node.getSpec().toBuilder().setDesiredRole(NodeRole.MANAGER)));
+    }
+
+    @Test
+    void aFeatureIsRejectedUntilAllManagersHaveIt() {
+        assertThatThrownBy(() -> leader.run(registry(true)))
+                .hasMessage("the cluster registry needs feature level 2 on all managers; upgrade Skep on elm (level 1),"
+                        + " or demote that node");
+        assertThatThrownBy(() -> leader.run(Command.newBuilder()
+                        .setUpdateAccess(UpdateAccess.newBuilder().setEnabled(true))))
+                .hasMessageStartingWith("access control needs feature level 2");
+        leader.run(registry(false));
+        assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(1);
+
+        upgrade("elm", 3);
+        assertThat(FeatureLevel.inUse(leader.state()))
+                .as("an upgrade alone can be rolled back")
+                .isEqualTo(1);
+        leader.run(registry(true));
+        assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(2);
+    }
+
+    @Test
+    void newKindsOfGrantNeedLevelThree() {
+        Command.Builder grant = Command.newBuilder()
+                .setUpdateAccess(UpdateAccess.newBuilder()
+                        .setGrant(AccessRule.newBuilder()
+                                .setSubject("anna")
+                                .setRole(AccessRule.Role.OPERATOR)
+                                .addAllowed("ulimit:rtprio")));
+
+        assertThatThrownBy(() -> leader.run(grant))
+                .hasMessage("--allow ulimit needs feature level 3 on all managers; upgrade Skep on ash (level 2), elm"
+                        + " (level 1), or demote those nodes");
+    }
+
+    @Test
+    void aNodeBelowTheLevelInUseCannotBePromoted() {
+        upgrade("elm", 2);
+        leader.run(registry(true));
+
+        assertThatThrownBy(() -> leader.run(promote("fir")))
+                .hasMessage("node fir cannot be a manager: it supports feature level 1, and the cluster uses level 2;"
+                        + " upgrade Skep on that node first");
+        upgrade("fir", 3);
+        leader.run(promote("fir"));
+        assertThat(Objects.requireNonNull(leader.state().nodes().get("fir")).getRole())
+                .isEqualTo(NodeRole.MANAGER);
+    }
+
+    @Test
+    void theSecondReleaseIsRecognisedBehindNat() {
+        Node.Builder node = node("elm", 1, NodeRole.MANAGER).toBuilder();
+        node.getDescriptionBuilder()
+                .getEngineBuilder()
+                .addPlugins(PluginDescription.newBuilder().setType("Network").setName("overlay"));
+
+        assertThat(NodeCapabilities.featureLevel(node.build())).isEqualTo(2);
+    }
+}

@@ -1,0 +1,103 @@
+package io.skep.control.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
+import java.time.Duration;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("parser")
+class ImageReferenceValidationTest {
+    private static final String DIGEST = "sha256:" + "0a".repeat(32);
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "nginx",
+                "nginx:1.27-alpine",
+                "team/app",
+                "a__b/c.d/e---f",
+                "localhost/app",
+                "localhost:5000/app:Tag_1",
+                "registry.example.com/team/app",
+                "Registry.Example.COM:443/app",
+                "[2001:db8::1]:5000/app",
+                "10.0.0.1:5000/app",
+                "app:latest"
+            })
+    void acceptsValidReferences(String name) {
+        assertThat(ImageReferenceValidation.isValid(name)).isTrue();
+        assertThat(ImageReferenceValidation.isValid(name + "@" + DIGEST)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                " ",
+                "App",
+                "team/App",
+                "a b",
+                "app:",
+                "app:-1",
+                "app@sha256:abc",
+                "app@",
+                "/app",
+                "app/",
+                "a//b",
+                "a___b",
+                "-app",
+                "http://host/app",
+                "registry_with_underscore.com/App",
+                "nginx:1:2"
+            })
+    void rejectsInvalidReferences(String name) {
+        assertThat(ImageReferenceValidation.isValid(name)).isFalse();
+    }
+
+    @Test
+    void rejectsImageIds() {
+        assertThat(ImageReferenceValidation.isValid("0a".repeat(32))).isFalse();
+    }
+
+    @Test
+    void handlesLongNamesQuickly() {
+        assertTimeoutPreemptively(Duration.ofSeconds(60), () -> {
+            assertThat(ImageReferenceValidation.isValid("a".repeat(256))).isFalse();
+            assertThat(ImageReferenceValidation.isValid("a-".repeat(127) + "_")).isFalse();
+            assertThat(ImageReferenceValidation.isValid("a".repeat(1 << 20) + "!"))
+                    .isFalse();
+            assertThat(ImageReferenceValidation.isValid("a@" + "a-".repeat(1 << 20)))
+                    .isFalse();
+            assertThat(ImageReferenceValidation.isValid("a.".repeat(127) + "!/b"))
+                    .isFalse();
+        });
+    }
+
+    @Property(seed = "1")
+    void neverThrows(@ForAll("names") String text) {
+        boolean valid = ImageReferenceValidation.isValid(text);
+        if (text.indexOf('@') < 0) {
+            assertThat(ImageReferenceValidation.isValid(text + "@" + DIGEST)).isEqualTo(valid);
+        }
+        if (valid) {
+            assertThat(text).matches("[\\w.:/@\\[\\]-]+").doesNotContain("//").doesNotEndWith("/");
+        }
+    }
+
+    @Provide
+    Arbitrary<String> names() {
+        return Arbitraries.of("a", "B", "1", ".", "-", "_", "/", ":", "@", "[::1]", DIGEST, "localhost", " ", "\u00e9")
+                .list()
+                .ofMaxSize(9)
+                .map(pieces -> String.join("", pieces));
+    }
+}

@@ -1,0 +1,119 @@
+package io.skep.manager.dispatcher;
+
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.wire.ClusterNames;
+import io.skep.wire.Node;
+import io.skep.wire.NodeDescription;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.PortConfig;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the data for nodes that run the LAN DNS server: node addresses, and the names of services that have published
+ * ports or a name label. No other service data leaves the managers.
+ */
+final class LanDnsNames {
+    /** The service or container label that lists additional DNS names. */
+    static final String LABEL = "io.skep.name";
+
+    private static final String STACK = "com.docker.stack.namespace";
+    private static final String WITHOUT_EXECUTOR = "io.skep.without-executor";
+
+    private LanDnsNames() {}
+
+    /** Returns whether an event may change the names. */
+    static boolean isAffectedBy(ClusterState state, Event<?> event) {
+        Event<Task> task = event.as(Kind.TASK);
+        if (task != null) {
+            return isRunning(task.before()) != isRunning(task.after()) && publishesOnlyHostPorts(state, task);
+        }
+        return event.as(Kind.NODE) != null || event.as(Kind.SERVICE) != null;
+    }
+
+    private static boolean publishesOnlyHostPorts(ClusterState state, Event<Task> event) {
+        Task task = event.after() == null ? event.before() : event.after();
+        Service service = task == null ? null : state.services().get(task.getServiceId());
+        return service != null && publishesOnlyHostPorts(service.getSpec());
+    }
+
+    private static boolean isRunning(@Nullable Task task) {
+        return task != null && task.getStatus().getState() == TaskState.RUNNING;
+    }
+
+    private static boolean publishesOnlyHostPorts(ServiceSpec spec) {
+        List<PortConfig> ports = spec.getEndpoint().getPortsList();
+        return !ports.isEmpty()
+                && ports.stream().allMatch(port -> port.getPublishMode() == PortConfig.PublishMode.HOST);
+    }
+
+    static ClusterNames of(ClusterState state) {
+        ClusterNames.Builder names = ClusterNames.newBuilder();
+        Map<String, Integer> places = new HashMap<>();
+        for (Node node : state.nodes().values()) {
+            places.put(node.getId(), names.getNodesCount());
+            names.addNodes(node(node));
+        }
+        for (Service service : state.services().values()) {
+            ServiceSpec spec = service.getSpec();
+            List<String> own = labelNames(spec);
+            if (service.getPendingDelete()
+                    || (own.isEmpty() && spec.getEndpoint().getPortsCount() == 0)) {
+                continue;
+            }
+            ClusterNames.Service.Builder told = names.addServicesBuilder()
+                    .setName(spec.getAnnotations().getName())
+                    .setStack(spec.getAnnotations().getLabelsOrDefault(STACK, ""))
+                    .addAllOwnNames(own);
+            if (publishesOnlyHostPorts(spec)) {
+                told.setOnlyThere(true);
+                state.tasksOfService(service.getId()).stream()
+                        .filter(LanDnsNames::isRunning)
+                        .map(task -> places.get(task.getNodeId()))
+                        .filter(place -> place != null)
+                        .distinct()
+                        .sorted()
+                        .forEach(told::addNodes);
+            }
+        }
+        return names.build();
+    }
+
+    private static ClusterNames.Node node(Node node) {
+        NodeDescription description = node.getDescription();
+        Set<String> addresses = new LinkedHashSet<>(description.getAddressesList());
+        if (addresses.isEmpty() && !node.getStatus().getAddr().isEmpty()) {
+            addresses.add(node.getStatus().getAddr());
+        }
+        return ClusterNames.Node.newBuilder()
+                .setName(description.getHostname())
+                .addAllAddresses(addresses)
+                .setReady(node.getStatus().getState() == NodeStatus.State.READY)
+                .setPublishesPorts(!description.getEngine().containsLabels(WITHOUT_EXECUTOR))
+                .setAnswersNames(description.getAnswersNames())
+                .build();
+    }
+
+    private static List<String> labelNames(ServiceSpec spec) {
+        String written = spec.getAnnotations()
+                .getLabelsOrDefault(LABEL, spec.getTask().getContainer().getLabelsOrDefault(LABEL, ""));
+        List<String> names = new ArrayList<>();
+        for (String name : written.split("[,\\s]+", -1)) {
+            if (!name.isEmpty()) {
+                names.add(name);
+            }
+        }
+        return names;
+    }
+}

@@ -1,0 +1,85 @@
+package io.skep.builder;
+
+import io.skep.builder.dockerfile.LineRange;
+import io.skep.builder.plan.BaseImage;
+import io.skep.builder.plan.BaseImageResolver;
+import io.skep.builder.plan.BuildException;
+import io.skep.common.EngineException;
+import io.skep.engine.workspace.BuildWorkspace;
+import io.skep.image.ImageProgress;
+import io.skep.image.Images;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/** Resolves base images from the local image store, and pulls those that are missing. */
+public final class EngineImageResolver implements BaseImageResolver {
+    private final Images images;
+    private final boolean pull;
+    private final UnaryOperator<String> credentials;
+    private final Consumer<ImageProgress> progress;
+    private final Map<String, Images.Components> byId = new ConcurrentHashMap<>();
+    private final Map<List<String>, Images.Components> byName = new ConcurrentHashMap<>();
+
+    /**
+     * Looks into a store of images.
+     *
+     * @param pull whether registries are asked even for what is here
+     * @param credentials returns the registry credentials for an image, in X-Registry-Auth format
+     */
+    public EngineImageResolver(
+            Images images, boolean pull, UnaryOperator<String> credentials, Consumer<ImageProgress> progress) {
+        this.images = images;
+        this.pull = pull;
+        this.credentials = credentials;
+        this.progress = progress;
+    }
+
+    @Override
+    public BaseImage resolve(String name, String platform) throws InterruptedException {
+        try {
+            // Once, so that all stages begin with the same image.
+            List<String> key = List.of(name, platform);
+            Images.Components parts = byName.get(key);
+            if (parts == null) {
+                parts = fetch(name, platform);
+                byName.put(key, parts);
+                byId.put(parts.id(), parts);
+            }
+            return new BaseImage(parts.name(), parts.id(), parts.config().copy());
+        } catch (EngineException e) {
+            throw new BuildException(e.text(), LineRange.NONE);
+        }
+    }
+
+    private Images.Components fetch(String name, String platform) throws InterruptedException {
+        if (!pull) {
+            try {
+                return images.components(name, platform);
+            } catch (EngineException e) {
+                if (e.kind() != EngineException.Kind.NOT_FOUND) {
+                    throw e;
+                }
+            }
+        }
+        images.pull(name, platform, credentials.apply(name), progress);
+        return images.components(name, platform);
+    }
+
+    /** Returns the digest of the manifest of an image, if it was found here. */
+    public Optional<String> manifestDigest(BaseImage image) {
+        return Optional.ofNullable(byId.get(image.id())).map(Images.Components::manifestDigest);
+    }
+
+    /** Returns the files of an image that was found. */
+    public BuildWorkspace.Tree tree(BaseImage image, BuildWorkspace bench) {
+        Images.Components parts = byId.get(image.id());
+        if (parts == null) {
+            throw new IllegalStateException("base image " + image.name() + " has not been resolved");
+        }
+        return bench.tree(parts);
+    }
+}

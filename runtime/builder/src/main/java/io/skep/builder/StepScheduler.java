@@ -1,0 +1,156 @@
+package io.skep.builder;
+
+import io.skep.builder.plan.BuildStep;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs each step once, and independent steps in parallel. The first failure cancels all other steps. All steps have
+ * terminated when {@link #runAll} returns.
+ *
+ * @param <T> the result of a step
+ */
+final class StepScheduler<T> {
+    private final StepFunction<T> work;
+    private final boolean parallel;
+    private final IdentityHashMap<BuildStep, CompletableFuture<T>> results = new IdentityHashMap<>();
+    private final CompletableFuture<T> outcome = new CompletableFuture<>();
+    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual().name("build-wait-", 0).factory());
+
+    /**
+     * A step may copy or pack for minutes without a pause. Virtual threads take no turns, so as many such steps as
+     * there are cores would stop the API and the node's heartbeat.
+     */
+    private final ExecutorService workers = Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name("build-step-", 0).factory());
+
+    /** Executes one step. May request the results of its dependencies. */
+    @FunctionalInterface
+    interface StepFunction<T> {
+        T apply(BuildStep step) throws InterruptedException;
+    }
+
+    /** @param sideBySide false for one step after the other */
+    StepScheduler(StepFunction<T> work, boolean sideBySide) {
+        this.work = work;
+        this.parallel = sideBySide;
+    }
+
+    /** Starts a background task, which is canceled when the steps have finished. */
+    void runInBackground(Runnable action) {
+        workers.execute(action);
+    }
+
+    /**
+     * Does a step and all that it needs.
+     *
+     * @param first runs before, and may request steps in an order of its own
+     */
+    T runAll(Action first, BuildStep last) throws InterruptedException {
+        try (workers;
+                threads) {
+            try {
+                first.run();
+                var _ = schedule(last).thenAccept(outcome::complete);
+                return await(outcome);
+            } finally {
+                threads.shutdownNow();
+                workers.shutdownNow();
+            }
+        }
+    }
+
+    /** Returns what a step makes, once it has. */
+    T result(BuildStep step) throws InterruptedException {
+        return await(schedule(step));
+    }
+
+    /** Returns what a step has made, or null. */
+    @Nullable
+    T resultIfDone(BuildStep step) {
+        synchronized (results) {
+            CompletableFuture<T> known = results.get(step);
+            return known == null ? null : known.getNow(null);
+        }
+    }
+
+    private CompletableFuture<T> schedule(BuildStep step) {
+        CompletableFuture<T> own = new CompletableFuture<>();
+        synchronized (results) {
+            CompletableFuture<T> known = results.putIfAbsent(step, own);
+            if (known != null) {
+                return known;
+            }
+        }
+        threads.execute(() -> attempt(own, () -> {
+            if (parallel) {
+                for (BuildStep each : dependencies(step)) {
+                    var _ = schedule(each);
+                }
+            }
+            for (BuildStep each : dependencies(step)) {
+                var _ = result(each);
+            }
+            workers.execute(() -> attempt(own, () -> own.complete(work.apply(step))));
+        }));
+        return own;
+    }
+
+    @FunctionalInterface
+    interface Action {
+        void run() throws InterruptedException;
+    }
+
+    private void attempt(CompletableFuture<T> own, Action action) {
+        try {
+            action.run();
+        } catch (InterruptedException | RuntimeException | Error e) {
+            // First for the build, as those that wait for this step fail by it too.
+            outcome.completeExceptionally(e);
+            own.completeExceptionally(e);
+        }
+    }
+
+    private static List<BuildStep> dependencies(BuildStep step) {
+        List<@Nullable BuildStep> before = new ArrayList<>();
+        switch (step) {
+            case BuildStep.Run run -> {
+                before.add(run.parent());
+                run.mounts().forEach(mount -> before.add(mount.from()));
+            }
+            case BuildStep.Mkdir folder -> before.add(folder.parent());
+            case BuildStep.Copy copy -> {
+                before.add(copy.parent());
+                before.add(copy.from());
+            }
+            case BuildStep.Base _, BuildStep.Scratch _, BuildStep.NamedContext _ -> {
+                // There is nothing before them.
+            }
+        }
+        return before.stream().flatMap(Stream::ofNullable).toList();
+    }
+
+    private static <T> T await(CompletableFuture<T> result) throws InterruptedException {
+        try {
+            return result.get();
+        } catch (ExecutionException e) {
+            switch (e.getCause()) {
+                case RuntimeException failure -> throw failure;
+                case Error error -> throw error;
+                case null, default -> {
+                    InterruptedException given = new InterruptedException("build canceled");
+                    given.initCause(e);
+                    throw given;
+                }
+            }
+        }
+    }
+}

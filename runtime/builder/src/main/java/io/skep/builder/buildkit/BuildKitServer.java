@@ -1,0 +1,138 @@
+package io.skep.builder.buildkit;
+
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.local.LocalAddress;
+import io.netty.channel.local.LocalIoHandler;
+import io.netty.channel.local.LocalServerChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.skep.builder.buildkit.remote.BuildNodes;
+import io.skep.builder.buildkit.remote.RemoteBuildScheduler;
+import io.skep.builder.buildkit.session.ByteStream;
+import io.skep.builder.buildkit.session.ClientSession;
+import io.skep.builder.buildkit.session.ClientSessions;
+import io.skep.builder.buildkit.session.GrpcBridge;
+import io.skep.engine.Engine;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the BuildKitServer protocol: gRPC over upgraded HTTP connections.
+ *
+ * <p>There are two kinds of connection. On a control connection the client starts builds and follows their progress. On
+ * a session connection the server calls the client for files and credentials. The server is created only when the first
+ * client connects.
+ */
+public final class BuildKitServer implements AutoCloseable {
+    static final Context.Key<String> BUILD = Context.key("build");
+    private static final Metadata.Key<String> BUILD_HEADER =
+            Metadata.Key.of("buildkit-controlapi-buildid", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> TIME_HEADER =
+            Metadata.Key.of("buildkit-current-timestamp", Metadata.ASCII_STRING_MARSHALLER);
+    private static final int MESSAGE_BYTES_MAX = 16 << 20;
+
+    private final ClientSessions sessions = new ClientSessions();
+    private final LocalAddress address = new LocalAddress("skep-build-" + System.identityHashCode(this));
+    private final EventLoopGroup loops =
+            new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("build-io", true), LocalIoHandler.newFactory());
+    private final ExecutorService executor = Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual().name("build-", 0).factory());
+    private final Server server;
+
+    /**
+     * Starts the server.
+     *
+     * @param nodes the nodes that build for other platforms; null if this server serves other nodes rather than users
+     */
+    public BuildKitServer(Engine engine, @Nullable BuildNodes nodes) throws IOException {
+        BuildJobs builds =
+                new BuildJobs(engine, sessions, nodes == null ? null : new RemoteBuildScheduler(nodes, loops));
+        NettyServerBuilder serverBuilder = NettyServerBuilder.forAddress(address);
+        if (nodes == null) {
+            serverBuilder.addService(new ContentService(engine));
+        }
+        server = serverBuilder
+                .channelType(LocalServerChannel.class)
+                .bossEventLoopGroup(loops)
+                .workerEventLoopGroup(loops)
+                .executor(executor)
+                // gRPC sets it for each connection, and Netty warns that this kind has no such option.
+                .withChildOption(ChannelOption.SO_KEEPALIVE, null)
+                .maxInboundMessageSize(MESSAGE_BYTES_MAX)
+                .addService(new ControlService(engine, builds, nodes))
+                .addService(new GatewayService(builds))
+                .intercept(new ServerInterceptor() {
+                    @Override
+                    public <Q, A> ServerCall.Listener<Q> interceptCall(
+                            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+                        String build = headers.get(BUILD_HEADER);
+                        return Contexts.interceptCall(
+                                Context.current().withValue(BUILD, build == null ? "" : build),
+                                withTimestampHeader(call),
+                                headers,
+                                next);
+                    }
+                })
+                .build()
+                .start();
+    }
+
+    /** Clients tell by the builder's clock how long a build has run. */
+    private static <Q, A> ServerCall<Q, A> withTimestampHeader(ServerCall<Q, A> call) {
+        return new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void sendHeaders(Metadata headers) {
+                headers.put(TIME_HEADER, Instant.now().toString());
+                super.sendHeaders(headers);
+            }
+        };
+    }
+
+    /** Serves a client that calls; returns when it is gone. */
+    public void serve(ByteStream stream) throws IOException, InterruptedException {
+        GrpcBridge.toServer(stream, address, loops);
+    }
+
+    /** A registered client session. Closing it unregisters the session. */
+    public interface SessionRegistration extends AutoCloseable {
+        @Override
+        void close();
+    }
+
+    /**
+     * Takes a client that offers to be called; it can be until the offer is closed.
+     *
+     * @param id by which its builds name it
+     * @param sharedKey what all builds of one folder have in common; empty if it does not say
+     */
+    public SessionRegistration registerSession(String id, String sharedKey, ByteStream stream)
+            throws InterruptedException {
+        ClientSession session = new ClientSession(sharedKey, stream, loops);
+        sessions.get(id).complete(session);
+        return () -> {
+            sessions.remove(id);
+            session.close();
+        };
+    }
+
+    @Override
+    public void close() {
+        server.shutdownNow();
+        executor.shutdownNow();
+        var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+}

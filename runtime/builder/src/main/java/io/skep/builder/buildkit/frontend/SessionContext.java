@@ -1,0 +1,242 @@
+package io.skep.builder.buildkit.frontend;
+
+import io.skep.builder.buildkit.progress.StatusFeed;
+import io.skep.builder.buildkit.session.ClientSession;
+import io.skep.builder.buildkit.session.FileReceiver;
+import io.skep.builder.buildkit.session.SshAgentSocket;
+import io.skep.builder.context.BuildContext;
+import io.skep.builder.context.ContextFiles;
+import io.skep.builder.context.RemoteFetcher;
+import io.skep.builder.dockerfile.IgnoreFile;
+import io.skep.builder.plan.BuildPlan;
+import io.skep.builder.plan.BuildStep;
+import io.skep.common.EngineException;
+import io.skep.engine.workspace.BuildWorkspace;
+import io.skep.engine.workspace.LocalSourceCopy;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The build context of a BuildKitServer session: the client's Dockerfile, secrets and directories. Only the paths that
+ * a step needs are transferred.
+ *
+ * <p>A copy of each directory is cached, so the next build transfers only the changes.
+ */
+public final class SessionContext implements BuildContext, AutoCloseable {
+    private static final String STANDARD_INPUT = "http://buildkit-session/";
+    private static final String CONTEXT = "context";
+
+    /** The context from the client's standard input, kept for remote builds because the client sends it only once. */
+    public static final String INPUT = "input";
+
+    private final SessionSupplier client;
+    private final StatusFeed feed;
+    private final BuildWorkspace workspace;
+    private final RemoteFetcher remote;
+
+    /** Where the context is fetched from; empty for a folder of the client's. */
+    private final String address;
+
+    private final boolean keepsGit;
+
+    private final Map<String, Path> folders = new HashMap<>();
+    private final List<BuildWorkspace.CacheDirectory> kept = new ArrayList<>();
+    private final Map<Path, String> versions = new ConcurrentHashMap<>();
+    private List<String> ignored = List.of();
+
+    /** Why the context did not come; it is not asked for again by each step. */
+    private @Nullable IOException failure;
+
+    private volatile List<BuildPlan> plans = List.of();
+
+    /** Supplies the client's session. */
+    @FunctionalInterface
+    public interface SessionSupplier {
+        ClientSession session() throws IOException, InterruptedException;
+    }
+
+    /** @param address where the context is fetched from; empty for a folder of the client's */
+    public SessionContext(
+            SessionSupplier client, StatusFeed feed, BuildWorkspace bench, String address, boolean keepsGit) {
+        this.keepsGit = keepsGit;
+        this.client = client;
+        this.feed = feed;
+        this.workspace = bench;
+        this.address = address;
+        this.remote = new RemoteFetcher(bench, this);
+    }
+
+    /**
+     * Reads the Dockerfile.
+     *
+     * @param place folder of the client's that it is in; empty when it is in the context
+     */
+    public String readDockerfile(String place, String name) throws Exception {
+        if (!address.isEmpty()) {
+            folders.put(CONTEXT, fetch(name));
+        }
+        Path folder = folders.get(CONTEXT);
+        if (folder == null || !place.isEmpty()) {
+            folder = workspace.directory().resolve("dockerfile");
+            client.session()
+                    .receive(
+                            place.isEmpty() ? "dockerfile" : place,
+                            Map.of("followpaths", List.of(name, name + ".dockerignore", "dockerfile")),
+                            folder,
+                            Optional.empty());
+        }
+        Optional<String> text = ContextFiles.text(folder, name);
+        if (text.isEmpty() && name.equals("Dockerfile")) {
+            text = ContextFiles.text(folder, "dockerfile");
+        }
+        if (text.isEmpty()) {
+            throw EngineException.invalid("failed to read dockerfile: open " + name + ": no such file or directory");
+        }
+        if (address.isEmpty()) {
+            Optional<String> own = ContextFiles.text(folder, name + ".dockerignore");
+            ignored = own.isPresent() ? IgnoreFile.patterns(own.get()) : ignorePatterns(CONTEXT);
+        }
+        return text.get();
+    }
+
+    /** Returns the patterns of what is left out of the context. */
+    public List<String> ignorePatterns() {
+        return ignored;
+    }
+
+    private List<String> ignorePatterns(String place) throws IOException, InterruptedException {
+        Path folder = Files.createTempDirectory(workspace.directory(), "ignore");
+        client.session().receive(place, Map.of("followpaths", List.of(".dockerignore")), folder, Optional.empty());
+        return ContextFiles.text(folder, ".dockerignore")
+                .map(IgnoreFile::patterns)
+                .orElse(List.of());
+    }
+
+    private Path fetch(String dockerfile) throws Exception {
+        if (address.startsWith(STANDARD_INPUT)) {
+            Path input = workspace.directory().resolve(INPUT);
+            client.session().receiveUpload(address.substring(STANDARD_INPUT.length()), input);
+            Path file = Files.createLink(workspace.directory().resolve("unpacking"), input);
+            return remote.extractContext(file, dockerfile);
+        }
+        return feed.runAsVertex(
+                "[internal] load remote build context", () -> remote.fetchContext(address, dockerfile, keepsGit));
+    }
+
+    /**
+     * Says what will be needed.
+     *
+     * @param alone whether no part of the build runs on another node
+     */
+    public void setPlans(List<BuildPlan> all, boolean alone) throws IOException {
+        plans = all;
+        if (alone) {
+            Files.deleteIfExists(workspace.directory().resolve(INPUT));
+        }
+    }
+
+    @Override
+    public Optional<Closeable> forwardSshAgent(String id, Path socket) throws IOException {
+        try {
+            ClientSession session = client.session();
+            return session.hasSshAgent(id) ? Optional.of(new SshAgentSocket(session, id, socket)) : Optional.empty();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("build canceled", e);
+        }
+    }
+
+    @Override
+    public Optional<byte[]> secret(String id) throws IOException {
+        try {
+            return client.session().secret(id);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("build canceled", e);
+        }
+    }
+
+    @Override
+    public synchronized Path directory() throws IOException, InterruptedException {
+        if (failure != null) {
+            throw failure;
+        }
+        try {
+            Path known = folders.get(CONTEXT);
+            return known == null ? receive("[internal] load build context", CONTEXT, ignored, null) : known;
+        } catch (IOException e) {
+            failure = e;
+            throw e;
+        }
+    }
+
+    @Override
+    public synchronized Path directory(BuildStep.NamedContext files, String name)
+            throws IOException, InterruptedException {
+        Path known = folders.get(name);
+        return known == null ? receive(files.label().title(), name, ignorePatterns(name), files) : known;
+    }
+
+    @Override
+    public Optional<String> version(Path folder) {
+        return Optional.ofNullable(versions.get(folder));
+    }
+
+    private Path receive(String title, String place, List<String> excluded, BuildStep.@Nullable NamedContext files)
+            throws IOException, InterruptedException {
+        List<String> needed = plans.isEmpty()
+                ? List.of("")
+                : plans.stream()
+                        .flatMap(each -> each.requiredPaths(files).stream())
+                        .distinct()
+                        .sorted()
+                        .toList();
+        Map<String, List<String>> patterns = new LinkedHashMap<>();
+        patterns.put("exclude-patterns", excluded);
+        if (!needed.contains("")) {
+            patterns.put("followpaths", needed);
+        }
+        ClientSession session = client.session();
+        Optional<LocalSourceCopy> copy = session.sharedKey().isEmpty()
+                ? Optional.empty()
+                : Optional.of(workspace.localSourceCopy(
+                        place, String.join("\0", session.sharedKey(), place, patterns.toString())));
+        copy.ifPresent(kept::add);
+        Path folder = copy.isPresent() ? copy.get().path() : Files.createTempDirectory(workspace.directory(), CONTEXT);
+        try {
+            feed.runAsVertex(title, () -> {
+                FileReceiver.Received received =
+                        session.receive(place, patterns, folder, copy.flatMap(LocalSourceCopy::previousState));
+                copy.ifPresent(each -> each.recordState(received.state()));
+                versions.put(folder, received.state().version());
+                feed.reportStatus(title, "transferring " + place + ":", received.bytes());
+                return received;
+            });
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new IOException(String.valueOf(e.getMessage()), e);
+        }
+        folders.put(place, folder);
+        return folder;
+    }
+
+    /** Lets other builds have the copies. */
+    @Override
+    public synchronized void close() throws IOException {
+        for (BuildWorkspace.CacheDirectory each : kept) {
+            each.close();
+        }
+        kept.clear();
+    }
+}

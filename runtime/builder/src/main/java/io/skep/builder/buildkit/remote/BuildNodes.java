@@ -1,0 +1,37 @@
+package io.skep.builder.buildkit.remote;
+
+import io.skep.builder.buildkit.session.ByteStream;
+import io.skep.image.oci.OciPlatform;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+
+/** The other cluster nodes, which build for the platforms that this node cannot run natively. */
+public interface BuildNodes {
+    /** Returns the platforms whose programs any of them runs. */
+    List<OciPlatform> platforms();
+
+    /** Returns those that run programs of all these platforms, the best first. */
+    List<BuildNode> supporting(Collection<OciPlatform> platforms);
+
+    /** A node whose builder is reachable over the BuildKitServer protocol. */
+    interface BuildNode {
+        /** Returns what users call it. */
+        String name();
+
+        /**
+         * Opens one of its doors for clients.
+         *
+         * @param path /grpc or /session
+         * @throws IOException if the node is unreachable or does not serve the endpoint
+         */
+        Connection open(String path, Map<String, String> headers) throws IOException, InterruptedException;
+    }
+
+    /** A connection to a build node. */
+    interface Connection extends ByteStream, AutoCloseable {
+        @Override
+        void close();
+    }
+}

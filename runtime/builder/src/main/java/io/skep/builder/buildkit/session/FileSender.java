@@ -1,0 +1,135 @@
+package io.skep.builder.buildkit.session;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.skep.buildkit.filesync.Packet;
+import io.skep.buildkit.filesync.Stat;
+import io.skep.engine.file.TreeArchive.Status;
+import io.skep.linux.FileNames;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The sending side of BuildKitServer's file sync protocol. It lists all files, each directory before its contents, and
+ * then sends those that the client requests.
+ *
+ * <p>The files must not change during the transfer. Symbolic links are not followed.
+ */
+final class FileSender {
+    private static final int PIECE_BYTES = 256 << 10;
+
+    private record Inode(long fileSystem, long number) {}
+
+    private final BlockingClientCall<Packet, Packet> call;
+
+    /** Those that can be asked for, by their place in the list. */
+    private final Map<Integer, Path> files = new HashMap<>();
+
+    private final Map<Inode, String> linked = new HashMap<>();
+    private int count;
+
+    FileSender(BlockingClientCall<Packet, Packet> call) {
+        this.call = call;
+    }
+
+    void send(Path folder) throws IOException, StatusException, InterruptedException {
+        list(folder, "");
+        // The end of the list is an empty one.
+        call.write(Packet.getDefaultInstance());
+        Packet packet = call.read();
+        while (packet != null && packet.getType() != Packet.Type.FIN) {
+            handleRequest(packet);
+            packet = call.read();
+        }
+        if (packet == null) {
+            throw new IOException("client closed the file transfer early");
+        }
+        call.write(Packet.newBuilder().setType(Packet.Type.FIN).build());
+        call.halfClose();
+    }
+
+    private void list(Path folder, String parent) throws IOException, StatusException, InterruptedException {
+        List<Path> names = new ArrayList<>();
+        try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
+            each.forEach(path -> names.add(path.getFileName()));
+        }
+        names.sort((one, other) -> Arrays.compareUnsigned(bytes(one), bytes(other)));
+        for (Path name : names) {
+            Path path = folder.resolve(name);
+            Status status = Status.of(path, LinkOption.NOFOLLOW_LINKS);
+            String whole = parent + FileNames.decode(name);
+            if (GoFileMode.isTransferable(status)) {
+                sendStat(path, whole, status);
+            }
+            if (status.isDirectory()) {
+                list(path, whole + "/");
+            }
+        }
+    }
+
+    private static byte[] bytes(Path name) {
+        return FileNames.encode(FileNames.decode(name));
+    }
+
+    private void sendStat(Path path, String name, Status status)
+            throws IOException, StatusException, InterruptedException {
+        if (!new String(FileNames.encode(name), StandardCharsets.UTF_8).equals(name)) {
+            throw new IOException("file name " + name + " is not valid UTF-8: export an archive with type=tar instead");
+        }
+        Instant modified = status.modified().toInstant();
+        Stat.Builder stat = Stat.newBuilder()
+                .setPath(name)
+                .setMode(GoFileMode.of(status))
+                .setUid((int) status.uid())
+                .setGid((int) status.gid())
+                .setModified(Math.addExact(
+                        Math.multiplyExact(modified.getEpochSecond(), 1_000_000_000L), modified.getNano()));
+        if (status.isLink()) {
+            String target = FileNames.decode(Files.readSymbolicLink(path));
+            stat.setLinkname(target).setSize(FileNames.encode(target).length);
+        } else if (status.isFile()) {
+            stat.setSize(status.sizeBytes());
+            String first = status.links() > 1
+                    ? linked.putIfAbsent(new Inode(status.fileSystem(), status.inode()), name)
+                    : null;
+            if (first == null) {
+                files.put(count, path);
+            } else {
+                stat.setLinkname(first);
+            }
+        } else if (!status.isDirectory()) {
+            stat.setDeviceMajor(status.major()).setDeviceMinor(status.minor());
+        }
+        count++;
+        call.write(Packet.newBuilder().setStat(stat).build());
+    }
+
+    private void handleRequest(Packet packet) throws IOException, StatusException, InterruptedException {
+        if (packet.getType() == Packet.Type.ERR) {
+            throw new IOException("error from receiver: " + packet.getData().toStringUtf8());
+        }
+        Path file = files.get(packet.getId());
+        if (packet.getType() != Packet.Type.REQ || file == null) {
+            throw new IOException("client requested an unknown file ID: " + packet.getId());
+        }
+        Packet.Builder data = Packet.newBuilder().setType(Packet.Type.DATA).setId(packet.getId());
+        try (InputStream in = Files.newInputStream(file)) {
+            for (byte[] piece = in.readNBytes(PIECE_BYTES); piece.length > 0; piece = in.readNBytes(PIECE_BYTES)) {
+                call.write(data.setData(UnsafeByteOperations.unsafeWrap(piece)).build());
+            }
+        }
+        call.write(data.clearData().build());
+    }
+}

@@ -1,0 +1,95 @@
+package io.skep.builder.context;
+
+import io.skep.builder.dockerfile.Dockerfile;
+import io.skep.builder.dockerfile.IgnoreFile;
+import io.skep.builder.dockerfile.PathPatterns;
+import io.skep.builder.dockerfile.SourceText;
+import io.skep.common.EngineException;
+import io.skep.engine.file.ConfinedRoot;
+import io.skep.linux.LinuxFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Reads the Dockerfile and .dockerignore from a context directory. Symbolic links cannot escape the directory. */
+public final class ContextFiles {
+    private static final String IGNORE_FILE = ".dockerignore";
+
+    private ContextFiles() {}
+
+    /**
+     * Removes the ignored files that a classic client sent: it always sends the Dockerfile and the .dockerignore, and
+     * it excludes nothing if the .dockerignore is not UTF-8.
+     */
+    public static void removeIgnored(Path folder, String dockerfile) throws IOException {
+        byte[] bytes = bytes(folder, IGNORE_FILE).orElse(new byte[0]);
+        PathPatterns ignored;
+        try {
+            ignored = new PathPatterns(IgnoreFile.patterns(SourceText.decode(IGNORE_FILE, bytes)));
+        } catch (IllegalArgumentException e) {
+            throw EngineException.invalid("failed to parse .dockerignore: " + e.getMessage());
+        }
+        if (!SourceText.charset(bytes).equals(StandardCharsets.UTF_8)) {
+            removeAll(folder, ignored);
+            return;
+        }
+        for (String name : List.of(ConfinedRoot.clean(dockerfile), IGNORE_FILE)) {
+            if (ignored.matchesPath(name)) {
+                try (ConfinedRoot root = ConfinedRoot.of(folder);
+                        ConfinedRoot.Entry place = root.entry(name, false)) {
+                    Files.deleteIfExists(place.path());
+                }
+            }
+        }
+    }
+
+    private static void removeAll(Path folder, PathPatterns ignored) throws IOException {
+        List<Path> paths;
+        try (Stream<Path> tree = Files.walk(folder)) {
+            paths = tree.skip(1).toList();
+        }
+        for (Path path : paths.reversed()) {
+            if (ignored.matchesPath(folder.relativize(path).toString())) {
+                try {
+                    Files.delete(path);
+                } catch (DirectoryNotEmptyException e) {
+                    // An exception pattern keeps something in it.
+                }
+            }
+        }
+    }
+
+    /**
+     * Returns the text of a file, if it is there.
+     *
+     * @throws EngineException when it is larger than a Dockerfile can be
+     */
+    public static Optional<String> text(Path folder, String name) throws IOException {
+        return bytes(folder, name).map(bytes -> SourceText.decode(name, bytes));
+    }
+
+    private static Optional<byte[]> bytes(Path folder, String name) throws IOException {
+        try (ConfinedRoot root = ConfinedRoot.of(folder)) {
+            int fd = root.open(ConfinedRoot.clean(name), LinuxFiles.O_PATH);
+            try {
+                Path file = ConfinedRoot.path(fd);
+                if (!Files.isRegularFile(file) || Files.size(file) > Dockerfile.BYTES_MAX) {
+                    throw EngineException.invalid("invalid Dockerfile \"" + name
+                            + "\": expected a regular file of at most " + Dockerfile.BYTES_MAX + " bytes");
+                }
+                return Optional.of(Files.readAllBytes(file));
+            } finally {
+                LinuxFiles.close(fd);
+            }
+        } catch (NoSuchFileException | NotDirectoryException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,224 @@
+package io.skep.builder.copy;
+
+import io.skep.builder.dockerfile.Glob;
+import io.skep.builder.dockerfile.PathPatterns;
+import io.skep.builder.plan.BuildStep;
+import io.skep.engine.file.ConfinedRoot;
+import io.skep.engine.file.TreeArchive.Status;
+import io.skep.linux.FileNames;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Resolves the source paths and patterns of a COPY. The tree must not change meanwhile. Files are returned in sorted
+ * order, independent of the file system.
+ */
+public final class CopySources {
+    private static final int DEPTH_MAX = 1024;
+
+    /**
+     * A file or directory to copy.
+     *
+     * @param name the path as requested
+     * @param path the resolved path on the host
+     * @param targetPath the path below the destination that COPY --parents preserves; empty for other copies
+     * @param isParentOnly whether to copy a directory without its contents, as for the parents of a source
+     */
+    public record Source(String name, Path path, Status status, String targetPath, boolean isParentOnly) {
+        String baseName() {
+            return name.substring(name.lastIndexOf('/') + 1);
+        }
+    }
+
+    /** Visits a file, given with its path relative to the destination. */
+    @FunctionalInterface
+    interface Visitor {
+        void visit(Path file, String path, Status status) throws IOException;
+    }
+
+    private final Path folder;
+    private final ConfinedRoot root;
+    private final PathPatterns excludes;
+
+    /**
+     * Takes a tree of files.
+     *
+     * @param excludes patterns for what is left out of folders that are copied
+     */
+    public CopySources(Path folder, ConfinedRoot root, List<String> excludes) {
+        this.folder = folder;
+        this.root = root;
+        this.excludes = new PathPatterns(excludes);
+    }
+
+    /** Finds what a step copies. */
+    public List<Source> find(BuildStep.Copy step) throws IOException {
+        return step.parents() ? findWithParents(step.sources()) : find(step.sources());
+    }
+
+    /**
+     * Finds what paths and patterns mean.
+     *
+     * @throws NoSuchFileException for a path without a pattern that leads nowhere
+     */
+    public List<Source> find(List<String> wanted) throws IOException {
+        List<Source> found = new ArrayList<>();
+        for (String each : wanted) {
+            String clean = ConfinedRoot.clean(each);
+            if (Glob.isPattern(clean)) {
+                match("", List.of(clean.split("/", -1)), false, found);
+            } else {
+                found.add(source(clean));
+            }
+        }
+        return found;
+    }
+
+    /**
+     * Finds what paths and patterns mean, with the folders on the way there, each once and before what is in it. What
+     * stands before {@code /./} in a path is not kept; {@code **} stands for any number of folders.
+     *
+     * @throws NoSuchFileException for a path without a pattern that leads nowhere
+     */
+    List<Source> findWithParents(List<String> wanted) throws IOException {
+        Map<String, Source> found = new LinkedHashMap<>();
+        for (String each : wanted) {
+            int pivot = each.indexOf("/./");
+            String start = pivot < 0 ? "" : ConfinedRoot.clean(each.substring(0, pivot));
+            String clean = ConfinedRoot.clean(pivot < 0 ? each : each.substring(pivot + 2));
+            List<Source> ends = new ArrayList<>();
+            if (Glob.isPattern(clean)) {
+                match(start, List.of(clean.split("/", -1)), true, ends);
+            } else {
+                ends.add(source(join(start, clean)));
+            }
+            for (Source end : ends) {
+                String place = end.name()
+                        .substring(
+                                start.isEmpty()
+                                        ? 0
+                                        : Math.min(
+                                                start.length() + 1, end.name().length()));
+                for (int slash = place.indexOf('/'); slash > 0; slash = place.indexOf('/', slash + 1)) {
+                    String parent = place.substring(0, slash);
+                    if (!found.containsKey(parent)) {
+                        Source folder = source(join(start, parent));
+                        found.put(parent, new Source(folder.name(), folder.path(), folder.status(), parent, true));
+                    }
+                }
+                if (!excludes.matchesPath(place)) {
+                    found.put(place, new Source(end.name(), end.path(), end.status(), place, false));
+                }
+            }
+        }
+        return List.copyOf(found.values());
+    }
+
+    private static String join(String parent, String name) {
+        return parent.isEmpty() || name.isEmpty() ? parent + name : parent + "/" + name;
+    }
+
+    /** Links are followed, but only here: those within a folder stay links. */
+    public Source source(String name) throws IOException {
+        String real;
+        try {
+            real = ConfinedRoot.clean(root.realPath(name));
+        } catch (NoSuchFileException | NotDirectoryException e) {
+            throw new NoSuchFileException("/" + name);
+        }
+        Path path = folder.resolve(FileNames.path(real));
+        return new Source(name, path, Status.of(path, LinkOption.NOFOLLOW_LINKS), "", false);
+    }
+
+    /** @param deep whether {@code **} stands for any number of folders, rather than for one name */
+    private void match(String parent, List<String> patterns, boolean deep, List<Source> found) throws IOException {
+        boolean any = deep && patterns.size() > 1 && patterns.getFirst().equals("**");
+        if (any) {
+            match(parent, patterns.subList(1, patterns.size()), true, found);
+        }
+        Glob glob = Glob.ofPath(patterns.getFirst());
+        List<Path> names;
+        try {
+            Source in = source(parent);
+            if (!in.status().isDirectory()) {
+                return;
+            }
+            names = list(in.path());
+        } catch (NoSuchFileException e) {
+            return;
+        }
+        for (Path path : names) {
+            String name = FileNames.decode(path.getFileName());
+            if (!glob.matches(name)) {
+                continue;
+            }
+            String whole = join(parent, name);
+            if (any) {
+                // A link could lead back to where it is.
+                if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+                    match(whole, patterns, true, found);
+                }
+            } else if (patterns.size() > 1) {
+                match(whole, patterns.subList(1, patterns.size()), deep, found);
+            } else if (deep) {
+                found.add(source(whole));
+            } else if (!excludes.matchesPath(whole)) {
+                found.add(source(whole));
+            }
+        }
+    }
+
+    private static List<Path> list(Path folder) throws IOException {
+        List<Path> paths = new ArrayList<>();
+        try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
+            each.forEach(paths::add);
+        }
+        paths.sort(null);
+        return paths;
+    }
+
+    /** Shows all that is in a folder that is copied, folders before what is in them. */
+    void walk(Source source, Visitor visitor) throws IOException {
+        if (source.status().isDirectory() && !source.isParentOnly()) {
+            walk(source.path(), source.targetPath(), 0, visitor);
+        }
+    }
+
+    private void walk(Path folder, String parent, int depth, Visitor visitor) throws IOException {
+        if (depth > DEPTH_MAX) {
+            throw new IOException("directory " + parent + " is nested more than " + DEPTH_MAX + " levels deep");
+        }
+        for (Path file : list(folder)) {
+            String path = join(parent, FileNames.decode(file.getFileName()));
+            Status status = Status.of(file, LinkOption.NOFOLLOW_LINKS);
+            boolean excluded = excludes.matchesPath(path);
+            if (!excluded) {
+                visitor.visit(file, path, status);
+            }
+            if (status.isDirectory() && (!excluded || excludes.hasExceptions())) {
+                walk(file, path, depth + 1, excluded ? visitingParentFirst(file, path, status, visitor) : visitor);
+            }
+        }
+    }
+
+    /** An excluded folder is shown after all, before the first thing in it that is not. */
+    private static Visitor visitingParentFirst(Path folder, String folderPath, Status folderStatus, Visitor visitor) {
+        AtomicBoolean shown = new AtomicBoolean();
+        return (file, path, status) -> {
+            if (!shown.getAndSet(true)) {
+                visitor.visit(folder, folderPath, folderStatus);
+            }
+            visitor.visit(file, path, status);
+        };
+    }
+}

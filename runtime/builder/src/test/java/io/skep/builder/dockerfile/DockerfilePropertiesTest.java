@@ -1,0 +1,153 @@
+package io.skep.builder.dockerfile;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.regex.Pattern;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
+
+/** Properties of the Dockerfile parser that hold for any input. */
+@Tag("parser")
+final class DockerfilePropertiesTest {
+    private static final String SEED = "4711";
+
+    private static final List<String> PIECES = List.of(
+            "FROM bb",
+            "FROM",
+            "RUN ",
+            "COPY ",
+            "ENV ",
+            "ONBUILD ",
+            "HEALTHCHECK ",
+            "--from=",
+            "--",
+            "<<EOF",
+            "<<-",
+            "EOF",
+            "\n",
+            "\n",
+            "\n",
+            " ",
+            "\t",
+            "\r\n",
+            "\\",
+            "\\\n",
+            "`",
+            "#",
+            "# escape=`\n",
+            "\"",
+            "'",
+            "[",
+            "]",
+            ",",
+            "=",
+            "$",
+            "${",
+            "}",
+            ":-",
+            "a",
+            "b",
+            "é",
+            "\uFEFF",
+            "*",
+            "?",
+            "\0");
+
+    @Provide
+    Arbitrary<String> texts() {
+        return Arbitraries.of(PIECES).list().ofMaxSize(40).map(pieces -> String.join("", pieces));
+    }
+
+    @Property(tries = 2000, seed = SEED)
+    void parsesOrRejectsAnyText(@ForAll("texts") String text) {
+        try {
+            Dockerfile file = Dockerfile.parse(text);
+            assertThat(file.stages()).isNotEmpty();
+            DockerfileLinter.lint(file, new LintWarnings("experimental=all"));
+            for (Stage.Entry entry : file.stages().getFirst().entries()) {
+                assertThat(entry.lines().first()).isBetween(1, entry.lines().last());
+            }
+        } catch (DockerfileException e) {
+            assertThat(e.message()).isNotEmpty();
+        }
+    }
+
+    @Property(tries = 2000, seed = SEED)
+    void expandsOrRejectsAnyWord(@ForAll("texts") String text) {
+        try {
+            assertThat(ShellExpansion.expandWord(text, '\\', name -> name.equals("a") ? "value" : null))
+                    .isNotNull();
+        } catch (IllegalArgumentException e) {
+            assertThat(e).hasMessageStartingWith("failed to process");
+        }
+    }
+
+    /** The same instructions, however they are spread over lines, mean the same. */
+    @Property(tries = 500, seed = SEED)
+    void ignoresFormatting(@ForAll Random random) {
+        StringBuilder plain = new StringBuilder("FROM bb\n");
+        StringBuilder spread = new StringBuilder("from bb\n");
+        for (int i = random.nextInt(8); i >= 0; i--) {
+            String keyword = List.of("RUN", "ENV", "LABEL", "WORKDIR").get(random.nextInt(4));
+            plain.append(keyword);
+            spread.append(random.nextBoolean() ? keyword.toLowerCase(java.util.Locale.ROOT) : keyword);
+            for (int word = random.nextInt(4); word >= 0; word--) {
+                String text = " k" + word + "=" + random.nextInt(100);
+                plain.append(text);
+                spread.append(
+                        switch (random.nextInt(4)) {
+                            case 0 -> " \\\n" + text.strip();
+                            case 1 -> "\\\r\n# a comment\n" + text;
+                            case 2 -> "\\  \n\n" + text;
+                            default -> text;
+                        });
+            }
+            plain.append('\n');
+            spread.append(random.nextBoolean() ? "\n\n# comment\n" : "  \n");
+        }
+
+        assertThat(commands(spread)).isEqualTo(commands(plain));
+    }
+
+    private static List<DockerfileCommand> commands(CharSequence text) {
+        List<DockerfileCommand> commands = new ArrayList<>();
+        Dockerfile.parse(text.toString()).stages().getFirst().entries().forEach(entry -> commands.add(entry.command()));
+        return commands;
+    }
+
+    @Provide
+    Arbitrary<String> patterns() {
+        return Arbitraries.of("a", "b", "/", "*", "?", "**/", "[ab]")
+                .list()
+                .ofMaxSize(8)
+                .map(parts -> {
+                    String pattern = String.join("", parts);
+                    // Three stars are read in another way than two and one.
+                    return pattern.replaceAll("\\*{3,}", "**");
+                });
+    }
+
+    @Provide
+    Arbitrary<String> paths() {
+        return Arbitraries.of("a", "b", "/").list().ofMaxSize(10).map(parts -> String.join("", parts));
+    }
+
+    @Property(tries = 3000, seed = SEED)
+    void globsMatchLikeEquivalentRegex(@ForAll("patterns") String pattern, @ForAll("paths") String path) {
+        String regular = pattern.replaceAll("\\*\\*/?$", "\1")
+                .replaceAll("\\*\\*/?", "\2")
+                .replace("*", "[^/]*")
+                .replace("?", "[^/]")
+                .replace("\1", ".*")
+                .replace("\2", "(.*/)?");
+
+        assertThat(Glob.ofPath(pattern).matches(path)).isEqualTo(Pattern.matches(regular, path));
+    }
+}

@@ -1,0 +1,353 @@
+package io.skep.containerd;
+
+import com.google.protobuf.FieldMask;
+import io.grpc.ClientInterceptor;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.skep.common.Digests;
+import io.skep.containerd.content.AbortRequest;
+import io.skep.containerd.content.DeleteContentRequest;
+import io.skep.containerd.content.Info;
+import io.skep.containerd.content.InfoRequest;
+import io.skep.containerd.content.InfoResponse;
+import io.skep.containerd.content.ListContentRequest;
+import io.skep.containerd.content.ListContentResponse;
+import io.skep.containerd.content.ReadContentRequest;
+import io.skep.containerd.content.ReadContentResponse;
+import io.skep.containerd.content.StatusRequest;
+import io.skep.containerd.content.UpdateRequest;
+import io.skep.containerd.content.WriteContentRequest;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A client for containerd's content store: manifests, configs and layers, addressed by digest.
+ *
+ * <p>Writes are atomic: containerd verifies digest and size before it commits a blob. It keeps the data of an
+ * interrupted upload under the upload's reference, so that the next attempt can resume.
+ */
+public final class ContentStore {
+    private static final Logger LOG = LoggerFactory.getLogger(ContentStore.class);
+
+    private final Containerd containerd;
+
+    public ContentStore(Containerd containerd) {
+        this.containerd = containerd;
+    }
+
+    /** Whether the blob is there. */
+    public boolean has(String digest) {
+        return info(digest).isPresent();
+    }
+
+    /** Returns size and labels of a blob, if it is there. */
+    public Optional<Info> info(String digest) {
+        InfoRequest request = InfoRequest.newBuilder().setDigest(digest).build();
+        Optional<Info> info = Containerd.ignoreNotFound(
+                        () -> containerd.content().info(request))
+                .map(InfoResponse::getInfo);
+        return info.isPresent() && dropIfLost(digest) ? Optional.empty() : info;
+    }
+
+    /** Deletes the record of a blob whose file a power cut took, as it would keep the blob from being stored again. */
+    private boolean dropIfLost(String digest) {
+        if (!containerd.blobFiles().isMissing(digest)) {
+            return false;
+        }
+        try {
+            // Only containerd can tell: it may run in another mount namespace.
+            var _ = readPrefix(digest, 1);
+            return false;
+        } catch (IOException e) {
+            if (Status.fromThrowable(e).getCode() != Status.Code.NOT_FOUND) {
+                return false;
+            }
+        }
+        DeleteContentRequest request =
+                DeleteContentRequest.newBuilder().setDigest(digest).build();
+        if (Containerd.ignoreNotFound(() -> containerd.content().delete(request))
+                .isPresent()) {
+            LOG.warn("blob {} is missing on disk; pull or load its image again to restore it", digest);
+        }
+        return true;
+    }
+
+    /** Returns the digests of all blobs that are there, with their sizes in bytes. */
+    public Map<String, Long> sizes() {
+        Map<String, Long> sizes = new HashMap<>();
+        Iterator<ListContentResponse> parts = containerd.content().list(ListContentRequest.getDefaultInstance());
+        while (parts.hasNext()) {
+            for (Info info : parts.next().getInfoList()) {
+                if (!dropIfLost(info.getDigest())) {
+                    sizes.put(info.getDigest(), info.getSize());
+                }
+            }
+        }
+        return sizes;
+    }
+
+    /** Adds labels to a blob; those it has stay. */
+    public void label(String digest, Map<String, String> labels) {
+        FieldMask.Builder mask = FieldMask.newBuilder();
+        labels.keySet().forEach(key -> mask.addPaths("labels." + key));
+        var _ = containerd
+                .content()
+                .update(UpdateRequest.newBuilder()
+                        .setInfo(Info.newBuilder().setDigest(digest).putAllLabels(labels))
+                        .setUpdateMask(mask)
+                        .build());
+    }
+
+    /** Returns how much of an upload is there already, in bytes; 0 when there is none. */
+    public long uploadedBytes(String reference) {
+        return findUpload(reference).orElse(0L);
+    }
+
+    /** Returns how much of an upload is there already, in bytes, if it exists. */
+    public Optional<Long> findUpload(String reference) {
+        StatusRequest request = StatusRequest.newBuilder().setRef(reference).build();
+        return Containerd.ignoreNotFound(() -> containerd.content().status(request))
+                .map(answer -> answer.getStatus().getOffset());
+    }
+
+    /**
+     * Takes in a blob.
+     *
+     * @param reference names the upload, for one that breaks off to be taken up again
+     * @param offset where the bytes of {@code in} belong; what {@link #uploadedBytes} said
+     * @param size of the whole blob, in bytes
+     * @param labels kept with the blob; containerd's collector follows some of them
+     * @param lease keeps the blob from being collected until something refers to it
+     * @throws IOException when the bytes cannot be read, are not those of the digest, or cannot be stored
+     */
+    public void write(
+            String reference,
+            String digest,
+            long offset,
+            long size,
+            InputStream in,
+            Map<String, String> labels,
+            ClientInterceptor lease)
+            throws IOException, InterruptedException {
+        if (has(digest)) {
+            return;
+        }
+        try (ContentUpload upload = new ContentUpload(
+                containerd, lease, writeRequest(reference).setTotal(size).setExpected(digest), offset)) {
+            send(in, upload);
+            upload.commit(digest, size, labels);
+        } catch (IOException e) {
+            if (!isRejection(e, Status.Code.ALREADY_EXISTS)) {
+                throw failure(reference, e);
+            }
+        }
+    }
+
+    /** The digest and size of a stored blob. */
+    public record StoredBlob(String digest, long size) {}
+
+    /** Produces the bytes of a blob. */
+    @FunctionalInterface
+    public interface Source {
+        /** Writes them, leaves the stream open, and returns the labels of the blob. */
+        Map<String, String> write(OutputStream out) throws IOException;
+    }
+
+    /** Takes in a blob whose digest is not known before. */
+    public StoredBlob write(String reference, InputStream in, Lease lease) throws IOException, InterruptedException {
+        return write(reference, Digests.sha256(), lease, out -> {
+            in.transferTo(out);
+            return Map.of();
+        });
+    }
+
+    /** Takes in a blob while it is made. */
+    public StoredBlob write(String reference, MessageDigest sha256, Lease lease, Source source)
+            throws IOException, InterruptedException {
+        try (ContentUpload upload = new ContentUpload(containerd, lease.interceptor(), writeRequest(reference), 0)) {
+            Map<String, String> labels = source.write(new DigestOutputStream(upload, sha256));
+            StoredBlob stored = new StoredBlob(Digests.format(sha256.digest()), upload.sizeBytes());
+            // A record whose file is lost would make containerd discard the upload; this drops it.
+            var _ = info(stored.digest());
+            // A blob that is there already is not the lease's by the upload alone, and may be collected at this moment.
+            lease.addContent(stored.digest());
+            upload.commit(stored.digest(), stored.size(), labels);
+            return stored;
+        } catch (IOException e) {
+            throw failure(reference, e);
+        }
+    }
+
+    /**
+     * Takes in a part of a blob that is not whole yet; without bytes too, from then on the upload is known.
+     *
+     * @param reference names the upload
+     * @param offset where the bytes belong; what {@link #uploadedBytes} said
+     * @return where they end
+     */
+    public long append(String reference, long offset, InputStream in, Lease lease)
+            throws IOException, InterruptedException {
+        try (ContentUpload upload =
+                new ContentUpload(containerd, lease.interceptor(), writeRequest(reference), offset)) {
+            send(in, upload);
+            upload.pause();
+            return upload.sizeBytes();
+        } catch (IOException e) {
+            throw failure(reference, e);
+        }
+    }
+
+    /**
+     * Makes a blob of what was taken in.
+     *
+     * @throws IOException when it has another digest
+     */
+    public void commit(String reference, String digest, Lease lease) throws IOException, InterruptedException {
+        // One that is there already is not the lease's by the upload alone.
+        lease.addContent(digest);
+        if (has(digest)) {
+            abort(reference);
+            return;
+        }
+        long size = uploadedBytes(reference);
+        try (ContentUpload upload = new ContentUpload(containerd, lease.interceptor(), writeRequest(reference), size)) {
+            upload.commit(digest, size, Map.of());
+        } catch (IOException e) {
+            throw failure(reference, e);
+        }
+    }
+
+    private static WriteContentRequest.Builder writeRequest(String reference) {
+        return WriteContentRequest.newBuilder().setRef(reference);
+    }
+
+    /** Sends all that there is; what came before the source broke off is kept for the next try. */
+    private static void send(InputStream in, ContentUpload upload) throws IOException {
+        try {
+            in.transferTo(upload);
+        } catch (IOException | RuntimeException e) {
+            if (!(e instanceof ContentUpload.RejectedException)) {
+                upload.pause();
+            }
+            throw e;
+        }
+    }
+
+    private static boolean isRejection(IOException e, Status.Code code) {
+        return e instanceof ContentUpload.RejectedException refused && refused.code() == code;
+    }
+
+    private IOException failure(String reference, IOException e) throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException(e.getMessage());
+        }
+        if (isRejection(e, Status.Code.FAILED_PRECONDITION)) {
+            // What was sent is wrong for good: the next try must begin anew.
+            abort(reference);
+        }
+        return e;
+    }
+
+    /** Forgets an upload. */
+    public void abort(String reference) {
+        AbortRequest request = AbortRequest.newBuilder().setRef(reference).build();
+        var _ = Containerd.ignoreNotFound(() -> containerd.content().abort(request));
+    }
+
+    /**
+     * Returns a small blob as a whole.
+     *
+     * @param max bytes, more are refused
+     */
+    public byte[] read(String digest, int max) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        copy(digest, new OutputStream() {
+            @Override
+            public void write(int b) throws IOException {
+                write(new byte[] {(byte) b}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                if (out.size() + length > max) {
+                    throw new IOException("content " + digest + " is larger than " + max + " bytes");
+                }
+                out.write(bytes, offset, length);
+            }
+        });
+        return out.toByteArray();
+    }
+
+    /** Returns the first bytes of a blob, fewer if it has not as many. */
+    public byte[] readPrefix(String digest, int length) throws IOException {
+        return read(digest, 0, length);
+    }
+
+    /** Returns bytes of a blob from an offset on, fewer if it ends before. */
+    public byte[] read(String digest, long offset, int length) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        copyRange(digest, offset, length, out);
+        return out.toByteArray();
+    }
+
+    /** Writes a blob to a stream. */
+    public void copy(String digest, OutputStream out) throws IOException {
+        copy(ReadContentRequest.newBuilder().setDigest(digest).build(), out);
+    }
+
+    /** Writes a blob of a known size to a stream, from an offset on. */
+    public void copy(String digest, long offset, long size, OutputStream out) throws IOException {
+        if (offset < size) {
+            copy(
+                    ReadContentRequest.newBuilder()
+                            .setDigest(digest)
+                            .setOffset(offset)
+                            .build(),
+                    out);
+        }
+    }
+
+    /** Writes some bytes of a blob to a stream. */
+    public void copyRange(String digest, long offset, long length, OutputStream out) throws IOException {
+        if (length > 0) {
+            copy(
+                    ReadContentRequest.newBuilder()
+                            .setDigest(digest)
+                            .setOffset(offset)
+                            .setSize(length)
+                            .build(),
+                    out);
+        }
+    }
+
+    private void copy(ReadContentRequest request, OutputStream out) throws IOException {
+        // Without it a reader that gives up would leave the call, and what waits in it, behind.
+        Context.CancellableContext context = Context.current().withCancellation();
+        Context before = context.attach();
+        try {
+            Iterator<ReadContentResponse> parts = containerd.content().read(request);
+            while (parts.hasNext()) {
+                parts.next().getData().writeTo(out);
+            }
+        } catch (StatusRuntimeException e) {
+            throw new IOException(
+                    "failed to read content " + request.getDigest() + ": "
+                            + e.getStatus().getDescription(),
+                    e);
+        } finally {
+            context.detach(before);
+            context.cancel(null);
+        }
+    }
+}

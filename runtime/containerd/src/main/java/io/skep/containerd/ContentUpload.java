@@ -1,0 +1,143 @@
+package io.skep.containerd;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ClientInterceptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.skep.containerd.content.WriteAction;
+import io.skep.containerd.content.WriteContentRequest;
+import io.skep.containerd.content.WriteContentResponse;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.util.Map;
+
+/** Streams a blob into containerd's content store. containerd writes one chunk while the next is produced. */
+final class ContentUpload extends OutputStream {
+    static final int CHUNK_BYTES = 512 << 10;
+
+    private final BlockingClientCall<WriteContentRequest, WriteContentResponse> call;
+    private final WriteContentRequest template;
+    private final BlobFiles files;
+    private ByteString chunk = ByteString.EMPTY;
+    private long sentBytes;
+    private boolean responsePending;
+
+    /** containerd aborted the upload. */
+    static final class RejectedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final Status.Code code;
+
+        RejectedException(String digest, StatusException cause) {
+            super(
+                    "failed to store content" + (digest.isEmpty() ? "" : " ") + digest + ": "
+                            + cause.getStatus().getDescription(),
+                    cause);
+            code = cause.getStatus().getCode();
+        }
+
+        Status.Code code() {
+            return code;
+        }
+    }
+
+    /**
+     * Begins a call.
+     *
+     * @param whole what each piece says of the blob
+     * @param offset where the first bytes belong
+     */
+    ContentUpload(Containerd containerd, ClientInterceptor lease, WriteContentRequest.Builder whole, long offset) {
+        this.call = containerd.uploads().withInterceptors(lease).write();
+        this.template = whole.build();
+        this.files = containerd.blobFiles();
+        this.sentBytes = offset;
+    }
+
+    long sizeBytes() {
+        return sentBytes + chunk.size();
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+        write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+        int done = 0;
+        while (done < length) {
+            int taken = Math.min(CHUNK_BYTES - chunk.size(), length - done);
+            chunk = chunk.concat(ByteString.copyFrom(bytes, offset + done, taken));
+            done += taken;
+            if (chunk.size() == CHUNK_BYTES) {
+                send(template.toBuilder().setAction(WriteAction.WRITE), false);
+            }
+        }
+    }
+
+    /** Makes a blob of all that came, which is on disk on return; one that is there already is no failure. */
+    void commit(String digest, long sizeBytes, Map<String, String> labels) throws IOException {
+        try {
+            send(
+                    template.toBuilder()
+                            .setAction(WriteAction.COMMIT)
+                            .setExpected(digest)
+                            .setTotal(sizeBytes)
+                            .putAllLabels(labels),
+                    true);
+        } catch (RejectedException e) {
+            if (e.code() != Status.Code.ALREADY_EXISTS) {
+                throw e;
+            }
+        }
+        files.sync();
+    }
+
+    /** Leaves what came for a later call to go on with. Cut off, containerd would still have it open then. */
+    void pause() throws IOException {
+        send(template.toBuilder().setAction(chunk.isEmpty() ? WriteAction.STAT : WriteAction.WRITE), true);
+    }
+
+    private void send(WriteContentRequest.Builder request, boolean isLast) throws IOException {
+        request.setOffset(sentBytes).setData(chunk);
+        sentBytes = sizeBytes();
+        chunk = ByteString.EMPTY;
+        try {
+            // When the call has ended, reading says why.
+            var _ = call.write(request.build());
+            if (isLast) {
+                call.halfClose();
+            }
+            if (responsePending) {
+                awaitResponse();
+            }
+            responsePending = true;
+            if (isLast) {
+                awaitResponse();
+                // The end of the call: unread, it would be left behind with its memory.
+                var _ = call.read();
+            }
+        } catch (StatusException e) {
+            throw new RejectedException(request.getExpected(), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("upload interrupted");
+        }
+    }
+
+    private void awaitResponse() throws StatusException, InterruptedException {
+        if (call.read() == null) {
+            throw Status.UNAVAILABLE
+                    .withDescription("containerd closed the upload stream")
+                    .asException();
+        }
+    }
+
+    @Override
+    public void close() {
+        call.cancel("upload closed", null);
+    }
+}

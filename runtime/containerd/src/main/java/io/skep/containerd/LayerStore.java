@@ -1,0 +1,456 @@
+package io.skep.containerd;
+
+import com.google.protobuf.FieldMask;
+import io.grpc.ClientInterceptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.skep.common.Digests;
+import io.skep.common.MediaTypes;
+import io.skep.containerd.diff.ApplyRequest;
+import io.skep.containerd.diff.DiffRequest;
+import io.skep.containerd.snapshots.CommitSnapshotRequest;
+import io.skep.containerd.snapshots.Info;
+import io.skep.containerd.snapshots.MountsRequest;
+import io.skep.containerd.snapshots.PrepareSnapshotRequest;
+import io.skep.containerd.snapshots.RemoveSnapshotRequest;
+import io.skep.containerd.snapshots.SnapshotsGrpc;
+import io.skep.containerd.snapshots.StatSnapshotRequest;
+import io.skep.containerd.snapshots.StatSnapshotResponse;
+import io.skep.containerd.snapshots.UpdateSnapshotRequest;
+import io.skep.containerd.snapshots.UsageRequest;
+import io.skep.containerd.snapshots.UsageResponse;
+import io.skep.containerd.snapshots.ViewSnapshotRequest;
+import io.skep.containerd.types.Descriptor;
+import io.skep.containerd.types.Mount;
+import io.skep.linux.AtomicFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages container root file systems as stacks of snapshots, one per image layer.
+ *
+ * <p>A layer's snapshot is named by its chain ID, so images with the same base layers share snapshots. Unpacking is
+ * atomic: a layer is extracted under a temporary name, verified against the image's diff ID, synced to disk, and only
+ * then committed. containerd does not sync by itself: 1.6 ignores {@code sync_fs}, and no version syncs what a build
+ * commits. {@link LayerVerifier} repairs layers that were damaged anyway.
+ */
+public final class LayerStore {
+    /** The label of a packed layer that holds its digest without compression. */
+    public static final String UNCOMPRESSED = "containerd.io/uncompressed";
+
+    private static final Logger LOG = LoggerFactory.getLogger(LayerStore.class);
+    private static final long FREE_BYTES_MIN = 16 << 20;
+    private static final String UPPER = "upperdir=";
+    private static final String LOWER = "lowerdir=";
+
+    private final Containerd containerd;
+    private final String snapshotter;
+    private final LayerVerifier verifier;
+    private volatile BlobLocator blobs = _ -> Optional.empty();
+
+    /** Finds the blob from which a snapshot can be unpacked again. */
+    @FunctionalInterface
+    public interface BlobLocator {
+        Optional<Descriptor> find(String chainId);
+    }
+
+    /**
+     * Takes the snapshots of one snapshotter.
+     *
+     * @param snapshotter overlayfs, or native where there is no overlayfs
+     */
+    public LayerStore(Containerd containerd, String snapshotter) {
+        this.containerd = containerd;
+        this.snapshotter = snapshotter;
+        this.verifier = new LayerVerifier(containerd, this);
+    }
+
+    /** Sets where the blobs for repairs come from: the image store, which is built on this object. */
+    public void setBlobLocator(BlobLocator images) {
+        blobs = images;
+    }
+
+    /** Repairs a snapshot and those below it if they are damaged; cheap except on their first use. */
+    public void verify(String name) {
+        verifier.verifyChain(name, blobs);
+    }
+
+    /** Makes the next use of these layers check them again. */
+    public void invalidateVerification(List<String> diffIds) {
+        for (int i = 1; i <= diffIds.size(); i++) {
+            verifier.invalidate(chainId(diffIds.subList(0, i)));
+        }
+    }
+
+    /** Returns overlayfs where containerd can use it, which needs a fitting file system, else native, which copies. */
+    public static String usableSnapshotter(Containerd containerd) {
+        LayerStore overlay = new LayerStore(containerd, "overlayfs");
+        try {
+            overlay.has("none");
+            return overlay.snapshotter;
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
+                return "native";
+            }
+            throw e;
+        }
+    }
+
+    /**
+     * Returns the name of the topmost snapshot of layers with these uncompressed digests, or the empty name for none.
+     */
+    public static String chainId(List<String> diffIds) {
+        String chain = "";
+        for (String diffId : diffIds) {
+            chain = chain.isEmpty() ? diffId : Digests.of((chain + " " + diffId).getBytes(StandardCharsets.UTF_8));
+        }
+        return chain;
+    }
+
+    public boolean has(String name) {
+        return find(name).isPresent();
+    }
+
+    Optional<Info> find(String name) {
+        StatSnapshotRequest request = StatSnapshotRequest.newBuilder()
+                .setSnapshotter(snapshotter)
+                .setKey(name)
+                .build();
+        return Containerd.ignoreNotFound(() -> containerd.snapshots().stat(request))
+                .map(StatSnapshotResponse::getInfo);
+    }
+
+    /**
+     * Unpacks the layers that are not there yet.
+     *
+     * @param layers the packed layers, lowest first; they must be in the content store
+     * @param diffIds their digests without compression, in the same order
+     * @return the chain id of all of them
+     * @throws IOException when a layer is damaged or is not the one that the image names
+     */
+    public String unpack(List<Descriptor> layers, List<String> diffIds, Lease lease) throws IOException {
+        if (layers.size() != diffIds.size()) {
+            throw new IOException(
+                    "invalid image: manifest has " + layers.size() + " layers, but config lists " + diffIds.size());
+        }
+        String top = chainId(diffIds);
+        if (!top.isEmpty()) {
+            lease.addSnapshot(snapshotter, top);
+            if (has(top)) {
+                for (int i = 0; i < layers.size(); i++) {
+                    verify(chainId(diffIds.subList(0, i + 1)), layers.get(i));
+                }
+                return top;
+            }
+        }
+        for (int i = 0; i < layers.size(); i++) {
+            unpack(layers.get(i), diffIds, i, lease);
+        }
+        return top;
+    }
+
+    /**
+     * Unpacks one layer, unless it is there.
+     *
+     * @param index of the layer; those below it must be there
+     */
+    public void unpack(Descriptor layer, List<String> diffIds, int index, Lease lease) throws IOException {
+        unpack(
+                layer,
+                diffIds.get(index),
+                chainId(diffIds.subList(0, index)),
+                chainId(diffIds.subList(0, index + 1)),
+                lease);
+    }
+
+    /**
+     * Makes a snapshot of one layer, unless it is there; the lease keeps it in either case.
+     *
+     * @param diffId digest of the layer without compression
+     * @param parent name of the snapshot below, or the empty name
+     */
+    public void unpack(Descriptor layer, String diffId, String parent, String name, Lease lease) throws IOException {
+        // An existing snapshot may belong to a lease that is about to be released.
+        lease.addSnapshot(snapshotter, name);
+        if (has(name)) {
+            verify(name, layer);
+            return;
+        }
+        SnapshotsGrpc.SnapshotsBlockingStub snapshots = containerd.snapshots().withInterceptors(lease.interceptor());
+        String key = "unpack-" + UUID.randomUUID() + "-" + name;
+        List<Mount> mounts = snapshots
+                .prepare(PrepareSnapshotRequest.newBuilder()
+                        .setSnapshotter(snapshotter)
+                        .setKey(key)
+                        .setParent(parent)
+                        .build())
+                .getMountsList();
+        boolean committed = false;
+        try {
+            String applied = apply(layer, mounts, lease);
+            if (!applied.equals(diffId)) {
+                throw new IOException("layer " + layer.getDigest() + " has diff ID " + applied
+                        + ", but the image config expects " + diffId);
+            }
+            commit(snapshots, key, name, mounts);
+            committed = true;
+        } catch (StatusRuntimeException e) {
+            throw new IOException(
+                    "failed to unpack layer " + layer.getDigest() + ": "
+                            + e.getStatus().getDescription(),
+                    e);
+        } finally {
+            if (!committed) {
+                discard(key);
+            }
+        }
+    }
+
+    private void verify(String name, Descriptor layer) {
+        // A build may name a layer that was never packed.
+        verifier.verify(name, _ -> Optional.of(layer).filter(_ -> new ContentStore(containerd).has(layer.getDigest())));
+    }
+
+    /** Extracts a layer into a snapshot, and returns its digest without compression. */
+    String apply(Descriptor layer, List<Mount> mounts, Lease lease) {
+        return containerd
+                .diff()
+                .withInterceptors(lease.interceptor())
+                .apply(ApplyRequest.newBuilder()
+                        .setDiff(layer)
+                        .addAllMounts(mounts)
+                        .build())
+                .getApplied()
+                .getDigest();
+    }
+
+    /** Adds labels to a snapshot. */
+    void label(String name, Map<String, String> labels) {
+        FieldMask.Builder mask = FieldMask.newBuilder();
+        labels.keySet().forEach(key -> mask.addPaths("labels." + key));
+        var _ = containerd
+                .snapshots()
+                .update(UpdateSnapshotRequest.newBuilder()
+                        .setSnapshotter(snapshotter)
+                        .setInfo(Info.newBuilder().setName(name).putAllLabels(labels))
+                        .setUpdateMask(mask)
+                        .build());
+    }
+
+    /** Syncs what was written to a snapshot and gives it its own name: from now on others may lie on top of it. */
+    public void commit(String key, String name, Lease lease) throws IOException {
+        lease.addSnapshot(snapshotter, name);
+        commit(containerd.snapshots().withInterceptors(lease.interceptor()), key, name, mounts(key));
+    }
+
+    private void commit(SnapshotsGrpc.SnapshotsBlockingStub snapshots, String key, String name, List<Mount> mounts)
+            throws IOException {
+        Map<String, String> synced = LayerVerifier.sync(upperDirectory(mounts.getFirst()));
+        try {
+            snapshots.commit(CommitSnapshotRequest.newBuilder()
+                    .setSnapshotter(snapshotter)
+                    .setKey(key)
+                    .setName(name)
+                    .putAllLabels(synced)
+                    .build());
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() != Status.Code.ALREADY_EXISTS) {
+                throw e;
+            }
+            // Another image with the same layer was unpacked at the same time.
+            remove(key);
+        }
+    }
+
+    /** Returns the disk usage of a snapshot without its parents, in bytes; 0 if it does not exist. */
+    public long usageBytes(String name) {
+        UsageRequest request = UsageRequest.newBuilder()
+                .setSnapshotter(snapshotter)
+                .setKey(name)
+                .build();
+        return Containerd.ignoreNotFound(() -> containerd.snapshots().usage(request))
+                .map(UsageResponse::getSize)
+                .orElse(0L);
+    }
+
+    /** Makes the file system that a container may write, on top of the layers. */
+    public List<Mount> prepare(String key, String parent) {
+        return prepare(containerd.snapshots(), key, parent);
+    }
+
+    /** Makes a file system that may be written and that ends with a lease, unless it is committed. */
+    public List<Mount> prepare(String key, String parent, ClientInterceptor lease) {
+        return prepare(containerd.snapshots().withInterceptors(lease), key, parent);
+    }
+
+    private List<Mount> prepare(SnapshotsGrpc.SnapshotsBlockingStub snapshots, String key, String parent) {
+        return snapshots
+                .prepare(PrepareSnapshotRequest.newBuilder()
+                        .setSnapshotter(snapshotter)
+                        .setKey(key)
+                        .setParent(parent)
+                        .build())
+                .getMountsList();
+    }
+
+    /**
+     * The difference between a snapshot and its parent, as a compressed layer in the content store.
+     *
+     * @param diffId digest of the uncompressed layer
+     */
+    public record Diff(String digest, long sizeBytes, String diffId) {}
+
+    /** Makes a layer of what was changed in a snapshot. */
+    public Diff diff(String key, ClientInterceptor lease) throws IOException {
+        String view = "change-" + UUID.randomUUID() + "-" + key;
+        try {
+            List<Mount> below = view(view, parent(key), lease);
+            Descriptor layer = containerd
+                    .diff()
+                    .withInterceptors(lease)
+                    .diff(DiffRequest.newBuilder()
+                            .addAllLeft(below)
+                            .addAllRight(mounts(key).stream()
+                                    .map(LayerStore::readOnly)
+                                    .toList())
+                            .setMediaType(MediaTypes.OCI_LAYER + "+gzip")
+                            .setRef(view)
+                            .build())
+                    .getDiff();
+            String diffId = new ContentStore(containerd)
+                    .info(layer.getDigest())
+                    .map(info -> info.getLabelsOrDefault(UNCOMPRESSED, ""))
+                    .orElse("");
+            if (diffId.isEmpty()) {
+                throw new IOException("containerd reported no diff ID for layer " + layer.getDigest());
+            }
+            return new Diff(layer.getDigest(), layer.getSize(), diffId);
+        } catch (StatusRuntimeException e) {
+            throw new IOException(
+                    "failed to compute layer diff: " + e.getStatus().getDescription(), e);
+        } finally {
+            remove(view);
+        }
+    }
+
+    /** Makes layers readable as one file system, which ends with a lease. */
+    public List<Mount> view(String key, String parent, ClientInterceptor lease) {
+        return containerd
+                .snapshots()
+                .withInterceptors(lease)
+                .view(ViewSnapshotRequest.newBuilder()
+                        .setSnapshotter(snapshotter)
+                        .setKey(key)
+                        .setParent(parent)
+                        .build())
+                .getMountsList();
+    }
+
+    /** An upper layer can be mounted for writing only once: here it becomes the topmost of those below. */
+    private static Mount readOnly(Mount mount) {
+        if (!mount.getType().equals("overlay")) {
+            return mount.toBuilder()
+                    .clearOptions()
+                    .addAllOptions(mount.getOptionsList().stream()
+                            .map(option -> option.equals("rw") ? "ro" : option)
+                            .toList())
+                    .build();
+        }
+        String upper = "";
+        String lower = "";
+        List<String> options = new ArrayList<>();
+        for (String option : mount.getOptionsList()) {
+            if (option.startsWith(UPPER)) {
+                upper = option.substring(UPPER.length());
+            } else if (option.startsWith(LOWER)) {
+                lower = option.substring(LOWER.length());
+            } else if (!option.startsWith("workdir=")) {
+                options.add(option);
+            }
+        }
+        options.add(LOWER + upper + ":" + lower);
+        return mount.toBuilder().clearOptions().addAllOptions(options).build();
+    }
+
+    /** Returns how a snapshot is mounted, after {@linkplain #verify verifying} the layers below it. */
+    public List<Mount> verifiedMounts(String key) {
+        verify(parent(key));
+        return mounts(key);
+    }
+
+    /** Returns how a snapshot is mounted. */
+    public List<Mount> mounts(String key) {
+        return containerd
+                .snapshots()
+                .mounts(MountsRequest.newBuilder()
+                        .setSnapshotter(snapshotter)
+                        .setKey(key)
+                        .build())
+                .getMountsList();
+    }
+
+    /** Returns the name of the snapshot below, or the empty name. */
+    public String parent(String key) {
+        return find(key).map(Info::getParent).orElse("");
+    }
+
+    public String snapshotter() {
+        return snapshotter;
+    }
+
+    /** Returns the layers below that of an overlay, the topmost first; none for another kind of mount. */
+    public static List<Path> lowerDirectories(Mount mount) {
+        return mount.getOptionsList().stream()
+                .filter(option -> option.startsWith(LOWER))
+                .flatMap(option -> Stream.of(option.substring(LOWER.length()).split(":", -1)))
+                .map(Path::of)
+                .toList();
+    }
+
+    /** Returns the folder that holds what is written to a snapshot. */
+    public static Path upperDirectory(Mount mount) {
+        return Path.of(mount.getOptionsList().stream()
+                .filter(option -> option.startsWith(UPPER))
+                .map(option -> option.substring(UPPER.length()))
+                .findFirst()
+                .orElseGet(mount::getSource));
+    }
+
+    /**
+     * Removes a snapshot that was prepared for writing, also one that has filled the disk: containerd writes to two
+     * databases before it deletes a file.
+     */
+    public void discard(String key) {
+        Optional<Path> folder =
+                Containerd.ignoreNotFound(() -> mounts(key)).map(found -> upperDirectory(found.getFirst()));
+        if (folder.isEmpty()) {
+            return;
+        }
+        if (folder.get().toFile().getUsableSpace() < FREE_BYTES_MIN) {
+            try {
+                AtomicFiles.deleteTree(folder.get());
+            } catch (IOException e) {
+                LOG.warn("failed to free disk space by deleting {}: {}", folder.get(), e.getMessage());
+            }
+        }
+        remove(key);
+    }
+
+    /** Removes a snapshot; one that is gone already is no error. */
+    public void remove(String key) {
+        RemoveSnapshotRequest request = RemoveSnapshotRequest.newBuilder()
+                .setSnapshotter(snapshotter)
+                .setKey(key)
+                .build();
+        var _ = Containerd.ignoreNotFound(() -> containerd.snapshots().remove(request));
+    }
+}

@@ -1,0 +1,41 @@
+package io.skep.containerd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.common.Digests;
+import io.skep.containerd.content.WriteContentRequest;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Uploads into a real containerd. */
+@Timeout(60)
+final class ContentUploadTest {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 1000, 300_000})
+    void chunkBoundariesDoNotDependOnWriteSizes(int firstBytes) throws Exception {
+        byte[] blob = new byte[ContentUpload.CHUNK_BYTES + 1];
+        new Random(1).nextBytes(blob);
+        try (ContainerdFixture fixture = new ContainerdFixture();
+                ContentUpload upload = new ContentUpload(
+                        fixture.containerd,
+                        Lease.create(fixture.containerd, "test", Instant.now()).interceptor(),
+                        WriteContentRequest.newBuilder().setRef("blob"),
+                        0)) {
+            ContentStore contents = new ContentStore(fixture.containerd);
+
+            upload.write(blob, 0, firstBytes);
+            upload.write(blob, firstBytes, blob.length - firstBytes);
+            while (contents.uploadedBytes("blob") < ContentUpload.CHUNK_BYTES) {
+                Thread.onSpinWait();
+            }
+
+            assertThat(contents.uploadedBytes("blob")).isEqualTo(ContentUpload.CHUNK_BYTES);
+            upload.commit(Digests.of(blob), blob.length, Map.of());
+            assertThat(contents.read(Digests.of(blob), blob.length)).isEqualTo(blob);
+        }
+    }
+}

@@ -1,0 +1,86 @@
+package io.skep.engine.container;
+
+import io.skep.engine.record.ContainerRecord;
+import io.skep.linux.AtomicFiles;
+import io.skep.network.ContainerRecords;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores container records on disk, in one directory per container id.
+ *
+ * <p>A record is replaced atomically. A directory without a record is left over from an interrupted create and is
+ * deleted on load.
+ */
+public final class ContainerRecordStore implements ContainerRecords {
+    private static final Logger LOG = LoggerFactory.getLogger(ContainerRecordStore.class);
+    private static final String RECORD = "container.pb";
+
+    private final Path directory;
+
+    public ContainerRecordStore(Path folder) throws IOException {
+        this.directory = folder;
+        Files.createDirectories(folder);
+    }
+
+    @Override
+    public Path directory(String id) {
+        return directory.resolve(id);
+    }
+
+    /** Reads all records; one that is damaged is left where it is and said in the log. */
+    List<ContainerRecord> load() throws IOException {
+        List<ContainerRecord> records = new ArrayList<>();
+        try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
+            for (Path container : each) {
+                Path file = container.resolve(RECORD);
+                if (!Files.exists(file)) {
+                    AtomicFiles.deleteTree(container);
+                    continue;
+                }
+                try {
+                    records.add(read(container.getFileName().toString()));
+                } catch (IOException e) {
+                    LOG.error("failed to read container record {}, skipping the container: {}", file, e.getMessage());
+                }
+            }
+        }
+        return records;
+    }
+
+    @Override
+    public ContainerRecord read(String id) throws IOException {
+        ContainerRecord record =
+                ContainerRecord.parseFrom(Files.readAllBytes(directory(id).resolve(RECORD)));
+        if (!record.getId().equals(id)) {
+            throw new IOException("record belongs to container \"" + record.getId() + "\"");
+        }
+        return record;
+    }
+
+    void save(ContainerRecord record) throws IOException {
+        Path container = directory(record.getId());
+        Files.createDirectories(container);
+        AtomicFiles.write(container.resolve(RECORD), record.toByteArray());
+    }
+
+    void deleteAllButRecord(String id) throws IOException {
+        try (DirectoryStream<Path> others = Files.newDirectoryStream(directory(id), each -> !each.endsWith(RECORD))) {
+            for (Path each : others) {
+                AtomicFiles.deleteTree(each);
+            }
+        }
+    }
+
+    /** Deletes the record first, so that a container that is half deleted does not come back. */
+    void delete(String id) throws IOException {
+        AtomicFiles.delete(directory(id).resolve(RECORD));
+        AtomicFiles.deleteTree(directory(id));
+    }
+}

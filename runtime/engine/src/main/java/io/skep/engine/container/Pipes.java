@@ -1,0 +1,329 @@
+package io.skep.engine.container;
+
+import io.skep.linux.LinuxException;
+import io.skep.linux.LinuxFiles;
+import io.skep.linux.LinuxPipes;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and writes the FIFOs that carry the standard streams of container processes.
+ *
+ * <p>A container has two or three pipes, and a blocking pipe read in Java occupies a platform thread. So one thread
+ * polls all pipes (one-shot epoll) and hands each ready pipe to the executor, which drains it into its {@link Sink}. A
+ * pipe is re-armed only after its sink has consumed everything, so a slow sink slows only its own container.
+ *
+ * <p>The shim keeps both ends of its pipes open, so a container outlives the engine: its output waits in the pipe (256
+ * KiB) until the next engine reopens it. EOF arrives when the shim closes the pipe, after the process has exited and
+ * all its output was copied.
+ *
+ * <p>Thread-safe. {@code engine-pipes} polls; sinks run on the executor, never concurrently for one pipe.
+ */
+public final class Pipes implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Pipes.class);
+
+    /** What a pipe holds, and the most that is read at once: each time costs a few threads their sleep. */
+    private static final int PIPE_BYTES = 256 << 10;
+
+    private static final int CHUNK_BYTES = 8 << 10;
+    private static final int EVENTS_MAX = 64;
+    private static final long STOP = 0;
+    private static final Duration RETRY = Duration.ofMillis(2);
+
+    /** Consumes the data read from a pipe. */
+    interface Sink {
+        /**
+         * Takes the next bytes, and holds the pipe up until it returns.
+         *
+         * @param bytes valid until the method returns
+         */
+        void accept(byte[] bytes, int length) throws IOException, InterruptedException;
+
+        /** The other side has closed the pipe, or it could not be read on. */
+        void end();
+    }
+
+    private final Executor executor;
+    private final int epoll;
+    private final int stop;
+    private final AtomicLong lastKey = new AtomicLong(STOP);
+    private final Map<Long, Handle> handles = new ConcurrentHashMap<>();
+    private final Thread thread;
+
+    /**
+     * Starts the thread.
+     *
+     * @param executor where sinks are called; they may block
+     */
+    public Pipes(Executor executor) throws IOException {
+        this.executor = executor;
+        this.epoll = LinuxPipes.epollCreate();
+        this.stop = LinuxPipes.eventDescriptor();
+        LinuxPipes.epollAdd(epoll, stop, LinuxPipes.EPOLLIN, STOP);
+        this.thread = Thread.ofPlatform().name("engine-pipes").daemon().start(this::run);
+    }
+
+    /**
+     * Reads a named pipe until its end. One that nobody has opened for writing yet has not ended.
+     *
+     * @return closes the pipe when closed itself; the sink is told its end then, too
+     */
+    PipeReader read(Path pipe, Sink sink) throws IOException {
+        int fd = LinuxFiles.open(pipe, LinuxFiles.O_RDONLY | LinuxFiles.O_NONBLOCK);
+        LinuxPipes.setPipeSize(fd, PIPE_BYTES);
+        PipeReader reading = new PipeReader(fd, sink);
+        handles.put(reading.key, reading);
+        LinuxPipes.epollAdd(epoll, reading.fd, LinuxPipes.EPOLLIN | LinuxPipes.EPOLLONESHOT, reading.key);
+        return reading;
+    }
+
+    /**
+     * Opens a named pipe for writing; fails when nobody reads it.
+     *
+     * @param timeout how long to wait for someone who reads: a shim opens its end in a thread of its own, some
+     *     microseconds after it has answered, and tells nobody
+     */
+    PipeWriter write(Path pipe, Duration timeout) throws IOException, InterruptedException {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        int fd = -1;
+        while (fd < 0) {
+            try {
+                fd = LinuxFiles.open(pipe, LinuxFiles.O_WRONLY | LinuxFiles.O_NONBLOCK);
+            } catch (LinuxException e) {
+                if (e.errno() != LinuxException.ENXIO || System.nanoTime() > deadlineNanos) {
+                    throw e;
+                }
+                Thread.sleep(RETRY);
+            }
+        }
+        PipeWriter writing = new PipeWriter(fd);
+        handles.put(writing.key, writing);
+        LinuxPipes.epollAdd(epoll, writing.fd, LinuxPipes.EPOLLONESHOT, writing.key);
+        return writing;
+    }
+
+    private void run() {
+        try {
+            while (true) {
+                for (long key : LinuxPipes.epollWait(epoll, EVENTS_MAX)) {
+                    if (key == STOP) {
+                        return;
+                    }
+                    Handle handle = handles.get(key);
+                    if (handle != null) {
+                        handle.ready();
+                    }
+                }
+            }
+        } catch (IOException e) {
+            LOG.error("failed to poll container pipes", e);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the engine is stopping");
+        }
+    }
+
+    /** Stops the thread and closes every pipe, without a word to their sinks. */
+    @Override
+    public void close() {
+        try (Arena arena = Arena.ofConfined()) {
+            LinuxPipes.write(stop, arena.allocateFrom(ValueLayout.JAVA_LONG, 1));
+            thread.join();
+            for (Handle handle : handles.values()) {
+                handle.release();
+            }
+            LinuxFiles.close(stop);
+            LinuxFiles.close(epoll);
+        } catch (IOException e) {
+            LOG.warn("failed to close container pipes: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    abstract sealed class Handle {
+        final int fd;
+        final long key = lastKey.incrementAndGet();
+
+        Handle(int fd) {
+            this.fd = fd;
+        }
+
+        abstract void ready();
+
+        void watch(int events) throws IOException {
+            LinuxPipes.epollModify(epoll, fd, events | LinuxPipes.EPOLLONESHOT, key);
+        }
+
+        /** Closes the descriptor, once; nobody may use it at the same time. */
+        final boolean release() {
+            if (handles.remove(key) == null) {
+                return false;
+            }
+            try {
+                LinuxPipes.epollRemove(epoll, fd);
+                LinuxFiles.close(fd);
+            } catch (IOException e) {
+                LOG.warn("failed to close a container pipe: {}", e.getMessage());
+            }
+            return true;
+        }
+    }
+
+    /** The read end of a pipe. */
+    final class PipeReader extends Handle implements AutoCloseable {
+        private final Sink sink;
+        private final ReentrantLock lock = new ReentrantLock();
+        private boolean closed;
+
+        /** The most that came at once since the pipe was last found empty. */
+        private int mostBytes;
+
+        private PipeReader(int fd, Sink sink) {
+            super(fd);
+            this.sink = sink;
+        }
+
+        @Override
+        void ready() {
+            executor.execute(this::drain);
+        }
+
+        private void drain() {
+            lock.lock();
+            try (Arena arena = Arena.ofConfined()) {
+                // Most containers write little at a time, and a few much: what was read last says which.
+                int room = Math.clamp(2L * mostBytes, CHUNK_BYTES, PIPE_BYTES);
+                MemorySegment chunk = arena.allocate(room);
+                byte[] bytes = new byte[room];
+                mostBytes = 0;
+                while (!closed) {
+                    int length = LinuxPipes.read(fd, chunk);
+                    if (length == 0) {
+                        finish();
+                        return;
+                    }
+                    if (length < 0) {
+                        watch(LinuxPipes.EPOLLIN);
+                        return;
+                    }
+                    MemorySegment.copy(chunk, ValueLayout.JAVA_BYTE, 0, bytes, 0, length);
+                    sink.accept(bytes, length);
+                    mostBytes = Math.max(mostBytes, length);
+                    if (length == room && room < PIPE_BYTES) {
+                        room = Math.min(2 * room, PIPE_BYTES);
+                        chunk = arena.allocate(room);
+                        bytes = new byte[room];
+                    }
+                }
+            } catch (IOException e) {
+                LOG.warn("failed to read container output, further output is lost: {}", e.getMessage());
+                finish();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                finish();
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        private void finish() {
+            closed = true;
+            if (release()) {
+                sink.end();
+            }
+        }
+
+        /** Stops reading; waits for a sink that is just being called. */
+        @Override
+        public void close() {
+            lock.lock();
+            try {
+                if (!closed) {
+                    finish();
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /** The write end of a pipe. */
+    final class PipeWriter extends Handle implements AutoCloseable {
+        private final ReentrantLock lock = new ReentrantLock();
+        private final Condition room = lock.newCondition();
+        private boolean writable;
+        private boolean closed;
+
+        private PipeWriter(int fd) {
+            super(fd);
+        }
+
+        @Override
+        void ready() {
+            lock.lock();
+            try {
+                writable = true;
+                room.signalAll();
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        /**
+         * Writes all of the bytes; waits while the pipe is full.
+         *
+         * @return false when the other side does not read any more, or this side was closed
+         */
+        boolean write(byte[] bytes, int offset, int length) throws IOException, InterruptedException {
+            lock.lock();
+            try (Arena arena = Arena.ofConfined()) {
+                MemorySegment left = arena.allocate(Math.max(length, 1)).asSlice(0, length);
+                MemorySegment.copy(bytes, offset, left, ValueLayout.JAVA_BYTE, 0, length);
+                while (left.byteSize() > 0 && !closed) {
+                    int written = LinuxPipes.write(fd, left);
+                    if (written == -2) {
+                        return false;
+                    }
+                    if (written >= 0) {
+                        left = left.asSlice(written);
+                        continue;
+                    }
+                    writable = false;
+                    watch(LinuxPipes.EPOLLOUT);
+                    while (!writable && !closed) {
+                        room.await();
+                    }
+                }
+                return !closed;
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        /** Closes this end: whoever reads the pipe sees its end when no other has it open. */
+        @Override
+        public void close() {
+            lock.lock();
+            try {
+                closed = true;
+                room.signalAll();
+                release();
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package io.skep.engine.container;
+
+import io.skep.linux.LinuxException;
+import io.skep.linux.LinuxFiles;
+import io.skep.linux.LinuxProcesses;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A pidfd for a container's init process. Unlike a pid, it never refers to another process, so signals can be sent
+ * without the OCI runtime, whose startup would dominate the cost. Not thread-safe.
+ */
+final class ProcessDescriptor implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ProcessDescriptor.class);
+
+    private final int descriptor;
+
+    private ProcessDescriptor(int descriptor) {
+        this.descriptor = descriptor;
+    }
+
+    /**
+     * Takes hold of a process that has not been started yet, so that its number is still its own.
+     *
+     * @param containerId must be in the names of its cgroups: a containerd elsewhere may count processes differently
+     * @return null when the kernel has no such descriptors (before Linux 5.3) or the process is another one
+     */
+    static @Nullable ProcessDescriptor of(int pid, String containerId) {
+        try {
+            ProcessDescriptor process = new ProcessDescriptor(LinuxProcesses.open(pid));
+            if (isIn(pid, containerId)) {
+                return process;
+            }
+            process.close();
+        } catch (IOException e) {
+            LOG.debug(
+                    "container {}: pidfd unavailable, signals go through the runtime: {}", containerId, e.getMessage());
+        }
+        return null;
+    }
+
+    private static boolean isIn(int pid, String containerId) {
+        try {
+            byte[] groups = Files.readAllBytes(Path.of("/proc", Integer.toString(pid), "cgroup"));
+            return new String(groups, StandardCharsets.ISO_8859_1).contains(containerId);
+        } catch (IOException e) {
+            return false; // It is over.
+        }
+    }
+
+    /**
+     * Sends a signal.
+     *
+     * @return false when the process is over
+     */
+    boolean signal(int signal) throws IOException {
+        try {
+            LinuxProcesses.signal(descriptor, signal);
+            return true;
+        } catch (LinuxException e) {
+            if (e.errno() == LinuxException.ESRCH) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        LinuxFiles.close(descriptor);
+    }
+}

@@ -1,0 +1,99 @@
+package io.skep.engine.file;
+
+import io.skep.containerd.LayerStore;
+import io.skep.containerd.types.Mount;
+import io.skep.linux.FileNames;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Reads small files of an unmounted root file system by searching its layers from the top.
+ *
+ * <p>Symbolic links are resolved within the layers, as overlayfs would.
+ */
+public final class LayeredFileReader {
+    private static final int FILE_BYTES_MAX = 1 << 20;
+
+    /** What the layers have at the paths that were looked up, the topmost first. */
+    private final Map<String, List<Path>> stacks = new HashMap<>();
+
+    /** Takes a snapshot that was prepared for writing, as it is at this moment. */
+    public LayeredFileReader(List<Mount> mounts) {
+        List<Path> layers = new ArrayList<>();
+        for (Mount mount : mounts) {
+            layers.add(LayerStore.upperDirectory(mount));
+            layers.addAll(LayerStore.lowerDirectories(mount));
+        }
+        stacks.put("", layers);
+    }
+
+    /** Returns the text of a file, or nothing when there is none. */
+    Optional<String> text(String path) throws IOException {
+        Optional<Path> file = find(SymlinkResolver.resolve(this::target, path))
+                .filter(each -> Files.isRegularFile(each, LinkOption.NOFOLLOW_LINKS));
+        if (file.isEmpty()) {
+            return Optional.empty();
+        }
+        if (Files.size(file.get()) > FILE_BYTES_MAX) {
+            throw new IOException(path + " in the image is larger than " + FILE_BYTES_MAX + " bytes");
+        }
+        return Optional.of(new String(Files.readAllBytes(file.get()), StandardCharsets.UTF_8));
+    }
+
+    /** Returns what would have to be made for a path to be there, each before the folder it is in. */
+    public List<String> missing(String path) throws IOException {
+        List<String> missing = new ArrayList<>();
+        String real = SymlinkResolver.resolve(this::target, path);
+        while (!real.isEmpty() && find(real).isEmpty()) {
+            missing.add(real);
+            real = ConfinedRoot.clean(real + "/..");
+        }
+        return missing;
+    }
+
+    private Optional<String> target(String path) throws IOException {
+        Optional<Path> file = find(path);
+        return file.isPresent() ? SymlinkResolver.target(file.get()) : Optional.empty();
+    }
+
+    /** Returns the topmost file of a path, unless that is the mark of a deleted one. */
+    private Optional<Path> find(String path) throws IOException {
+        List<Path> stack = stack(path);
+        return stack.isEmpty()
+                        || TreeArchive.Status.of(stack.getFirst(), LinkOption.NOFOLLOW_LINKS)
+                                .isWhiteout()
+                ? Optional.empty()
+                : Optional.of(stack.getFirst());
+    }
+
+    private List<Path> stack(String path) throws IOException {
+        List<Path> known = stacks.get(path);
+        if (known != null) {
+            return known;
+        }
+        int slash = path.lastIndexOf('/');
+        List<Path> stack = new ArrayList<>();
+        for (Path folder : stack(path.substring(0, Math.max(0, slash)))) {
+            if (!Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+                break;
+            }
+            Path file = folder.resolve(FileNames.path(path.substring(slash + 1)));
+            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+                stack.add(file);
+            }
+            if (TreeArchive.isOpaque(folder)) {
+                break;
+            }
+        }
+        stacks.put(path, stack);
+        return stack;
+    }
+}

@@ -1,0 +1,38 @@
+package io.skep.engine.log;
+
+import io.skep.common.OutputStreamKind;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Numbers the fragments of overlong lines, for log servers that reassemble them. Not thread-safe. */
+final class PartialLineTracker {
+    /**
+     * A fragment of a line.
+     *
+     * @param id shared by all fragments of the line
+     * @param ordinal counts from 1
+     */
+    record Fragment(String id, int ordinal, boolean last) {}
+
+    private final Map<OutputStreamKind, Fragment> begun = new EnumMap<>(OutputStreamKind.class);
+
+    /** Returns what the next line of a stream is a piece of, or null for a whole line. */
+    @Nullable
+    Fragment next(OutputStreamKind stream, int length) {
+        // Only the last piece of a line is shorter, whether it ends or its writer did.
+        boolean last = length != LineSplitter.LINE_BYTES_MAX;
+        Fragment before = begun.remove(stream);
+        if (before == null && last) {
+            return null;
+        }
+        Fragment now = before == null
+                ? new Fragment(UUID.randomUUID().toString().replace("-", ""), 1, false)
+                : new Fragment(before.id(), before.ordinal() + 1, last);
+        if (!last) {
+            begun.put(stream, now);
+        }
+        return now;
+    }
+}

@@ -1,0 +1,56 @@
+package io.skep.engine.runtime;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The parent cgroup of containers. Runtimes create it on demand and never remove it, so the engine does on shutdown if
+ * it is empty. A user-specified cgroup that already existed is kept, because it may have limits.
+ */
+public record CgroupParent(String path, boolean owned) {
+    private static final Path ROOT = Path.of("/sys/fs/cgroup");
+    private static final String DEFAULT = "/skep";
+
+    /**
+     * Finds the control group that those of containers are made in.
+     *
+     * @param wanted by the user, or empty
+     */
+    public static CgroupParent of(String wanted) throws IOException {
+        String path = wanted.isEmpty() ? DEFAULT : wanted;
+        return new CgroupParent(
+                path, wanted.isEmpty() || directories(path).stream().noneMatch(Files::exists));
+    }
+
+    /** Returns where it is: in each hierarchy of version 1, or in the only one of version 2. */
+    private static List<Path> directories(String path) throws IOException {
+        Path below = Path.of("/").relativize(Path.of("/").resolve(path));
+        List<Path> places = new ArrayList<>(List.of(ROOT.resolve(below)));
+        if (Files.isDirectory(ROOT)) {
+            try (DirectoryStream<Path> hierarchies = Files.newDirectoryStream(ROOT, Files::isDirectory)) {
+                hierarchies.forEach(each -> places.add(each.resolve(below)));
+            }
+        }
+        return places;
+    }
+
+    /** Takes it away wherever nothing is in it. Must not be called while a container is started. */
+    public void removeIfEmpty() throws IOException {
+        if (!owned) {
+            return;
+        }
+        for (Path place : directories(path)) {
+            if (Files.isDirectory(place)) {
+                try {
+                    Files.delete(place);
+                } catch (IOException e) {
+                    // The kernel keeps a group that another one, or a process, is in.
+                }
+            }
+        }
+    }
+}

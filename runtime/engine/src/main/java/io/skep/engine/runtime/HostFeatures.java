@@ -1,0 +1,76 @@
+package io.skep.engine.runtime;
+
+import io.skep.common.EngineException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The container features of this host.
+ *
+ * @param unifiedCgroups whether it uses cgroup v2 only
+ * @param mixedCgroups whether both cgroup v1 and v2 have controllers
+ * @param controllers the available cgroup controllers
+ * @param capabilities bit set of the capabilities that the engine has and can grant to containers
+ */
+public record HostFeatures(
+        boolean unifiedCgroups, boolean mixedCgroups, CgroupControllers controllers, long capabilities) {
+    private static final Logger LOG = LoggerFactory.getLogger(HostFeatures.class);
+    private static final List<String> INITS = List.of("docker-init", "tini-static", "tini", "catatonit");
+    private static final List<String> DIRECTORIES =
+            List.of("/usr/local/bin", "/usr/bin", "/usr/sbin", "/sbin", "/usr/libexec/docker", "/usr/libexec/podman");
+
+    public static HostFeatures probe() {
+        boolean unified = Files.exists(Path.of("/sys/fs/cgroup/cgroup.controllers"));
+        return new HostFeatures(unified, !unified && hasMixedCgroups(), CgroupControllers.ofHost(), ownCapabilities());
+    }
+
+    private static boolean hasMixedCgroups() {
+        try {
+            return !Files.readString(Path.of("/sys/fs/cgroup/unified/cgroup.controllers"))
+                    .isBlank();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** A process can give on only what it has itself, which on a machine that is a guest may be less than all. */
+    private static long ownCapabilities() {
+        try {
+            for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
+                if (line.startsWith("CapPrm:")) {
+                    return Long.parseUnsignedLong(
+                            line.substring("CapPrm:".length()).strip(), 16);
+                }
+            }
+        } catch (IOException | NumberFormatException e) {
+            LOG.warn("failed to read the daemon's capabilities: {}", e.getMessage());
+        }
+        return -1;
+    }
+
+    /** Returns the path of the init for {@code --init}, or fails with what to install. */
+    public String requireInit() {
+        String init = init();
+        if (init.isEmpty()) {
+            throw EngineException.invalid("Init is not supported on this host: install docker-init, tini or catatonit");
+        }
+        return init;
+    }
+
+    /** Returns the path of the init for {@code --init}, or empty. One that is installed later needs no restart. */
+    public String init() {
+        for (String name : INITS) {
+            for (String folder : DIRECTORIES) {
+                Path program = Path.of(folder, name);
+                if (Files.isExecutable(program)) {
+                    return program.toString();
+                }
+            }
+        }
+        return "";
+    }
+}

@@ -1,0 +1,106 @@
+package io.skep.engine.volume;
+
+import io.skep.common.EngineException;
+import io.skep.engine.file.HostMounts;
+import io.skep.linux.LinuxException;
+import io.skep.linux.LinuxFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Prevents containers from using the mount point of a cluster or network file system while it is not mounted.
+ *
+ * <p>Until it is mounted, the mount point is an ordinary directory. A container would find its data missing and write
+ * new data to the local disk, where the mount later hides it. Mount points are read from the host's configuration on
+ * each check ({@link DeclaredMount}).
+ */
+final class SharedMountGuard {
+    static final SharedMountGuard OF_HOST = new SharedMountGuard(Path.of("/etc"));
+
+    /** As many as the kernel follows. */
+    private static final int LINKS_MAX = 40;
+
+    private final Path settings;
+
+    /** @param settings the machine's {@code /etc} */
+    SharedMountGuard(Path settings) {
+        this.settings = settings;
+    }
+
+    /**
+     * Makes sure that the shared file systems which a path lies in are mounted. The path need not exist.
+     *
+     * @throws EngineException UNAVAILABLE when one is not
+     */
+    void requireMounted(String source) {
+        try {
+            List<DeclaredMount> shared = DeclaredMount.all(settings).stream()
+                    .filter(DeclaredMount::isShared)
+                    .toList();
+            if (shared.isEmpty() || !source.startsWith("/")) {
+                return;
+            }
+            NetworkShares.runOnPlatformThread(() -> {
+                List<Path> points = shared.stream().map(DeclaredMount::target).toList();
+                Path real = resolve(Path.of(source), points);
+                for (DeclaredMount mount : shared) {
+                    Path target = resolve(mount.target(), points);
+                    if (real.startsWith(target)) {
+                        require(mount, target);
+                    }
+                }
+            });
+        } catch (IOException e) {
+            throw EngineException.internal("failed to check whether " + source + " is mounted: " + e.getMessage(), e);
+        }
+    }
+
+    private static void require(DeclaredMount mount, Path target) throws IOException {
+        String declared = " (" + (mount.type().isEmpty() ? "" : mount.type() + " ") + "in " + mount.sourceFile() + ")";
+        if (!HostMounts.isMounted(target)) {
+            throw new EngineException(
+                    EngineException.Kind.UNAVAILABLE,
+                    target + " is not mounted" + declared + ": mount it on this node, or remove the entry");
+        }
+        try {
+            // This sets an automount off, and finds a FUSE mount whose program has died.
+            LinuxFiles.close(LinuxFiles.open(target, LinuxFiles.O_RDONLY | LinuxFiles.O_NONBLOCK));
+        } catch (LinuxException e) {
+            // A server that refuses root has answered.
+            if (e.errno() != LinuxException.EACCES && e.errno() != LinuxException.EPERM) {
+                throw new EngineException(
+                        EngineException.Kind.UNAVAILABLE,
+                        target + " is not responding" + declared + ": " + e.getMessage()
+                                + "; check its servers, or remount it on this node",
+                        e);
+            }
+        }
+    }
+
+    /**
+     * Follows links, also those whose end is not there yet.
+     *
+     * @param points are not looked at while mounted: a server that hangs shall hold up its own users only
+     */
+    private static Path resolve(Path path, List<Path> points) throws IOException {
+        Path rest = path;
+        Path real = Path.of("/");
+        int links = 0;
+        int next = 0;
+        while (next < rest.getNameCount()) {
+            Path step = real.resolve(rest.getName(next++)).normalize();
+            boolean mounted = points.contains(step) && HostMounts.isMounted(step);
+            if (!mounted && Files.isSymbolicLink(step) && links++ < LINKS_MAX) {
+                Path end = real.resolve(Files.readSymbolicLink(step));
+                rest = next < rest.getNameCount() ? end.resolve(rest.subpath(next, rest.getNameCount())) : end;
+                real = Path.of("/");
+                next = 0;
+            } else {
+                real = step;
+            }
+        }
+        return real;
+    }
+}

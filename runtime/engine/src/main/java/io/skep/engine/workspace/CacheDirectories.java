@@ -1,0 +1,267 @@
+package io.skep.engine.workspace;
+
+import io.skep.common.Digests;
+import io.skep.engine.volume.Volumes;
+import io.skep.engine.workspace.BuildWorkspace.CacheRecord;
+import io.skep.linux.AtomicFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Directories that persist across builds: cache mounts, such as a package manager's downloads, and copies of clients'
+ * local sources.
+ *
+ * <p>When a build releases a directory and the total size exceeds the configured limit, the least recently used ones
+ * are evicted. A directory in use is never evicted. Creation and deletion are atomic, even if the engine is killed.
+ */
+public final class CacheDirectories {
+    private static final Logger LOG = LoggerFactory.getLogger(CacheDirectories.class);
+    private static final String UNFINISHED = "unfinished-";
+    private static final String COPY = "copy-";
+
+    private final Path root;
+    private final InstantSource clock;
+    private final long bytesMax;
+
+    /** How much room all took when that was looked at last. */
+    private long bytes;
+
+    /** How many programs use a folder now. */
+    private final Map<String, Integer> users = new HashMap<>();
+
+    /** How large each folder was after its last use, so that a build measures only its own. */
+    private final Map<Path, Long> sizes = new HashMap<>();
+
+    /** What is in the copies, by the folders of their files. */
+    private final Map<Path, LocalSourceCopy.State> states = new ConcurrentHashMap<>();
+
+    public CacheDirectories(Path root, InstantSource clock, long bytesMax) {
+        this.bytesMax = bytesMax;
+        this.root = root;
+        this.clock = clock;
+    }
+
+    /** Takes away what an engine that was killed was making or deleting. */
+    public void removeIncomplete() throws IOException {
+        for (Path each : list()) {
+            if (name(each).startsWith(UNFINISHED)) {
+                AtomicFiles.deleteTree(each);
+            }
+        }
+    }
+
+    private static String name(Path path) {
+        return String.valueOf(path.getFileName());
+    }
+
+    private List<Path> list() throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (DirectoryStream<Path> each = Files.newDirectoryStream(root)) {
+            each.forEach(found::add);
+        } catch (NoSuchFileException e) {
+            // No build has asked for one yet.
+        }
+        return found;
+    }
+
+    /**
+     * Returns a folder for a program; the caller closes it.
+     *
+     * @param id by which it is found again
+     * @param isFresh whether it must be new; one of that name that nobody uses is forgotten
+     * @param initializer what is done to a new one
+     */
+    BuildWorkspace.CacheDirectory acquire(
+            String id, BuildWorkspace.CacheRequest request, boolean isFresh, Initializer initializer)
+            throws IOException, InterruptedException {
+        return acquireNamed(digest(id), request, isFresh, initializer);
+    }
+
+    /** Populates a new cache directory. */
+    @FunctionalInterface
+    interface Initializer {
+        void fill(Path folder) throws IOException;
+    }
+
+    /**
+     * Returns the copy of a client's folder for one build.
+     *
+     * @param displayName what the folder is to the user
+     */
+    LocalSourceCopy acquireCopy(String displayName, String id) throws IOException, InterruptedException {
+        BuildWorkspace.CacheRequest request =
+                new BuildWorkspace.CacheRequest(displayName, BuildWorkspace.Sharing.PRIVATE, 0755, 0, 0);
+        BuildWorkspace.CacheDirectory taken = acquireNamed(COPY + digest(id), request, false, folder -> {});
+        Optional<LocalSourceCopy.State> before = Optional.ofNullable(states.remove(taken.path()));
+        return new LocalSourceCopy() {
+            @Override
+            public Path path() {
+                return taken.path();
+            }
+
+            @Override
+            public Optional<State> previousState() {
+                return before;
+            }
+
+            @Override
+            public void recordState(State state) {
+                states.put(path(), state);
+            }
+
+            @Override
+            public void close() throws IOException {
+                taken.close();
+            }
+        };
+    }
+
+    private static String digest(String id) {
+        return Digests.of(id.getBytes(StandardCharsets.UTF_8)).substring("sha256:".length()) + "-";
+    }
+
+    private synchronized BuildWorkspace.CacheDirectory acquireNamed(
+            String start, BuildWorkspace.CacheRequest request, boolean isFresh, Initializer initializer)
+            throws IOException, InterruptedException {
+        int number = 0;
+        while (users.containsKey(start + number)) {
+            if (request.sharing() == BuildWorkspace.Sharing.LOCKED) {
+                wait();
+            } else if (request.sharing() == BuildWorkspace.Sharing.SHARED && !isFresh) {
+                break;
+            } else {
+                number++;
+            }
+        }
+        String name = start + number;
+        Path folder = root.resolve(name);
+        if (isFresh && Files.exists(folder)) {
+            delete(folder);
+        }
+        if (!Files.exists(folder)) {
+            create(folder, request, initializer);
+        }
+        users.merge(name, 1, Integer::sum);
+        return new BuildWorkspace.CacheDirectory() {
+            @Override
+            public Path path() {
+                return folder.resolve("files");
+            }
+
+            @Override
+            public void close() throws IOException {
+                release(folder);
+            }
+        };
+    }
+
+    private void create(Path folder, BuildWorkspace.CacheRequest request, Initializer initializer) throws IOException {
+        Path made = Files.createDirectories(root.resolve(UNFINISHED + UUID.randomUUID()));
+        Files.writeString(made.resolve("id"), request.id());
+        Path files = Files.createDirectory(made.resolve("files"));
+        initializer.fill(files);
+        Files.setAttribute(files, "unix:uid", request.user());
+        Files.setAttribute(files, "unix:gid", request.group());
+        Files.setAttribute(files, "unix:mode", request.mode());
+        Files.move(made, folder, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private void delete(Path folder) throws IOException {
+        Path gone = root.resolve(UNFINISHED + UUID.randomUUID());
+        Files.move(folder, gone, StandardCopyOption.ATOMIC_MOVE);
+        sizes.remove(folder);
+        states.remove(folder.resolve("files"));
+        AtomicFiles.deleteTree(gone);
+    }
+
+    private synchronized void release(Path folder) throws IOException {
+        users.computeIfPresent(name(folder), (name, count) -> count == 1 ? null : count - 1);
+        notifyAll();
+        sizes.remove(folder);
+        Files.setLastModifiedTime(folder, FileTime.from(clock.instant()));
+        List<CacheRecord> all = all();
+        for (CacheRecord each : all) {
+            if (bytes > bytesMax && !users.containsKey(each.id())) {
+                delete(root.resolve(each.id()));
+                bytes -= each.sizeBytes();
+            }
+        }
+    }
+
+    /**
+     * Forgets folders that no program uses now.
+     *
+     * @return those that are forgotten
+     */
+    public synchronized List<CacheRecord> prune(Predicate<CacheRecord> unwanted) {
+        List<CacheRecord> forgotten = new ArrayList<>();
+        for (CacheRecord each : all()) {
+            if (unwanted.test(each) && !users.containsKey(each.id())) {
+                try {
+                    delete(root.resolve(each.id()));
+                    forgotten.add(each);
+                } catch (IOException e) {
+                    LOG.warn("build cache: failed to remove directory {}: {}", root.resolve(each.id()), e.getMessage());
+                }
+            }
+        }
+        return forgotten;
+    }
+
+    private long sizeBytes(Path folder) throws IOException {
+        Long size = sizes.get(folder);
+        if (size == null) {
+            Path files = folder.resolve("files");
+            LocalSourceCopy.State state = states.get(files);
+            size = state == null ? Volumes.sizeBytes(files) : state.sizeBytes();
+            sizes.put(folder, size);
+        }
+        return size;
+    }
+
+    /** Returns how much room is left for layers. */
+    synchronized long bytesLeft() {
+        return Math.max(0, bytesMax - bytes);
+    }
+
+    /** Returns what is kept, what was not used for longest first. */
+    public synchronized List<CacheRecord> all() {
+        List<CacheRecord> all = new ArrayList<>();
+        try {
+            for (Path each : list()) {
+                if (!name(each).startsWith(UNFINISHED)) {
+                    boolean isCopy = name(each).startsWith(COPY);
+                    all.add(new CacheRecord(
+                            name(each),
+                            isCopy ? "source.local" : "exec.cachemount",
+                            (isCopy ? "local source for " : "cached mount ") + Files.readString(each.resolve("id")),
+                            sizeBytes(each),
+                            Files.getLastModifiedTime(each).toInstant()));
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn("build cache: failed to list directories in {}: {}", root, e.getMessage());
+        }
+        all.sort(Comparator.comparing(CacheRecord::created));
+        bytes = all.stream().mapToLong(CacheRecord::sizeBytes).sum();
+        return all;
+    }
+}

@@ -1,0 +1,327 @@
+package io.skep.engine.container;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.common.EngineException;
+import io.skep.engine.record.Config;
+import io.skep.engine.record.ContainerStatus;
+import io.skep.engine.record.CreateContainer;
+import io.skep.engine.record.HostConfig;
+import io.skep.engine.record.Resources;
+import io.skep.engine.record.RestartPolicy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+
+/** Container exits, their notification, and restarts. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Timeout(120)
+final class ContainerExitTest {
+    private static final HostConfig ALWAYS = HostConfig.newBuilder()
+            .setRestartPolicy(RestartPolicy.newBuilder().setName("always"))
+            .build();
+
+    private TestEngine engine;
+
+    @BeforeAll
+    void start() throws Exception {
+        engine = new TestEngine();
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        engine.close();
+    }
+
+    @AfterEach
+    void removeAll() throws InterruptedException {
+        engine.clear();
+    }
+
+    private static ContainerStatus status(Container container) {
+        return container.record().getState().getStatus();
+    }
+
+    private static int await(CompletableFuture<Integer> exit) throws Exception {
+        return exit.get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void killReturnsAfterExit() throws Exception {
+        Container container = engine.startSleeper(HostConfig.getDefaultInstance());
+        container.kill("KILL");
+        assertThat(status(container)).isEqualTo(ContainerStatus.EXITED);
+        engine.containers().remove(container, false, false);
+        assertThat(engine.containers().all()).isEmpty();
+    }
+
+    @Test
+    void concurrentRemovalsSucceedAndRemoveOnce() throws Exception {
+        Container container = engine.startSleeper(HostConfig.getDefaultInstance());
+        Callable<Boolean> removal = () -> {
+            engine.containers().ensureRemoved(container);
+            return engine.containers().all().isEmpty();
+        };
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Future<Boolean> gone : threads.invokeAll(Collections.nCopies(4, removal))) {
+                assertThat(gone.get()).isTrue();
+            }
+        }
+        assertThat(removal.call()).isTrue();
+        assertThat(engine.events)
+                .filteredOn(event -> event.action().equals("destroy"))
+                .hasSize(1);
+        assertThat(engine.fixture.directory.resolve("containers")).isEmptyDirectory();
+    }
+
+    private Container trapping(String signal, String stopSignal) throws Exception {
+        CreateContainer asked = TestEngine.createRequest(
+                ALWAYS,
+                Config.newBuilder()
+                        .setStopSignal(stopSignal)
+                        .addAllCmd(List.of(
+                                "sh", "-c", "trap 'exit 3' " + signal + "; echo up; while true; do sleep 0.05; done"))
+                        .build());
+        Container container = engine.containers().create("", asked, "");
+        container.start();
+        TestEngine.awaitLine(container, "up");
+        return container;
+    }
+
+    private Container stoppingSlowly(String policy) throws Exception {
+        CreateContainer asked = TestEngine.createRequest(
+                HostConfig.newBuilder()
+                        .setRestartPolicy(RestartPolicy.newBuilder().setName(policy))
+                        .build(),
+                Config.newBuilder()
+                        .setStopSignal("SIGUSR1")
+                        .addAllCmd(
+                                List.of(
+                                        "sh",
+                                        "-c",
+                                        "trap 'sleep 0.2; echo flushed; exit 0' USR1; echo up; while true; do sleep 0.05; done"))
+                        .build());
+        Container container = engine.containers().create("", asked, "");
+        container.start();
+        TestEngine.awaitLine(container, "up");
+        return container;
+    }
+
+    @Test
+    void hostShutdownStopsGracefullyAndKeepsRestartPolicies() throws Exception {
+        Container once = stoppingSlowly("no");
+        List<Container> returning = List.of(stoppingSlowly("unless-stopped"), stoppingSlowly("on-failure"));
+        Container stoppedBefore = stoppingSlowly("unless-stopped");
+        stoppedBefore.stop("", null);
+        Container deaf = engine.startSleeper(HostConfig.getDefaultInstance());
+
+        engine.containers().beginShutdown();
+        engine.containers().stopForShutdown(each -> each == deaf ? Duration.ofMillis(100) : each.stopTimeout());
+        assertThat(engine.containers().all()).allMatch(each -> status(each) == ContainerStatus.EXITED);
+        assertThatThrownBy(once::start).hasMessageEndingWith("the host is shutting down");
+
+        engine.events.clear();
+        engine.restart();
+        engine.awaitEvent(event -> event.action().equals("start"));
+        engine.awaitEvent(event -> event.action().equals("start"));
+        assertThat(engine.containers().all().stream().filter(Container::isRunning))
+                .extracting(Container::id)
+                .containsExactlyInAnyOrderElementsOf(
+                        returning.stream().map(Container::id).toList());
+        Container after = engine.containers().require(once.id());
+        assertThat(TestEngine.log(after)).containsExactly("up", "flushed");
+        assertThat(after.record().getState().getExitCode()).isZero();
+        assertThat(engine.containers().require(deaf.id()).record().getState().getExitCode())
+                .isEqualTo(137);
+    }
+
+    @Test
+    void usesConfiguredStopSignal() throws Exception {
+        for (String[] each : new String[][] {{"QUIT", "SIGQUIT"}, {"TERM", ""}, {"USR1", ""}}) {
+            Container stopped = trapping(each[0], each[1]);
+            CompletableFuture<Integer> exit = stopped.waitFor("next-exit");
+            stopped.kill(each[0]);
+            assertThat(await(exit)).isEqualTo(3);
+            assertThat(status(stopped)).isEqualTo(ContainerStatus.EXITED);
+        }
+        Container again = trapping("TERM", "SIGQUIT");
+        CompletableFuture<Integer> exit = again.waitFor("next-exit");
+        again.kill("TERM");
+        assertThat(await(exit)).isEqualTo(3);
+        assertThat(status(again)).isIn(ContainerStatus.RESTARTING, ContainerStatus.RUNNING);
+    }
+
+    @Test
+    void waitReportsEachExitOnce() throws Exception {
+        Container container = engine.containers()
+                .create("", TestEngine.createRequest(ALWAYS, "sh", "-c", "echo >> /runs; exit 5"), "");
+        container.start();
+        assertThat(await(container.waitFor("not-running"))).isEqualTo(5);
+        assertThat(await(container.waitFor("not-running"))).isEqualTo(5);
+        container.stop("", Duration.ZERO);
+
+        Container counts = engine.containers()
+                .create(
+                        "",
+                        TestEngine.createRequest(
+                                "sh",
+                                "-c",
+                                "echo >> /runs; trap 'exit $(cat /runs | tr -d x | grep -c \"\")' TERM; echo up;"
+                                        + " while true; do sleep 0.02; done"),
+                        "");
+        counts.start();
+        for (int run = 1; run <= 5; run++) {
+            int runs = run;
+            int[] seen = {0};
+            counts.log().read(TestEngine.FOLLOW, lines -> (seen[0] += lines.size()) < runs);
+            CompletableFuture<Integer> exit = counts.waitFor("not-running");
+            counts.restart("", null);
+            assertThat(await(exit)).isEqualTo(run);
+        }
+    }
+
+    @Test
+    void userRestartIsNotReportedAsExited() throws Exception {
+        Container container =
+                engine.startSleeper(HostConfig.newBuilder().setAutoRemove(true).build());
+        CompletableFuture<ContainerStatus> between = new CompletableFuture<>();
+        try (AutoCloseable _ = engine.listeners.listen(event -> {
+            if (event.action().equals("die")) {
+                between.complete(status(container));
+            }
+        })) {
+            container.restart("KILL", null);
+        }
+        assertThat(between).isCompletedWithValue(ContainerStatus.RESTARTING);
+        assertThat(status(container)).isEqualTo(ContainerStatus.RUNNING);
+        assertThat(engine.containers().require(container.id())).isSameAs(container);
+    }
+
+    @Test
+    void forcedRemovalSucceedsAfterAutoRemove() throws Exception {
+        for (int i = 0; i < 10; i++) {
+            Container container = engine.startSleeper(
+                    HostConfig.newBuilder().setAutoRemove(true).build());
+
+            engine.containers().remove(container, true, true);
+
+            assertThat(engine.containers().all()).doesNotContain(container);
+        }
+    }
+
+    @Test
+    void startupAppliesRestartPolicyAndAutoRemove() throws Exception {
+        HostConfig removed = HostConfig.newBuilder().setAutoRemove(true).build();
+        Container always = engine.startSleeper(ALWAYS);
+        Container unlessStopped = engine.startSleeper(HostConfig.newBuilder()
+                .setRestartPolicy(RestartPolicy.newBuilder().setName("unless-stopped"))
+                .build());
+        always.stop("", Duration.ZERO);
+        unlessStopped.stop("", Duration.ZERO);
+        Container never = engine.containers().create("", TestEngine.createRequest(ALWAYS, "sleep", "1000"), "");
+        engine.containers().create("made", TestEngine.createRequest(removed, "true"), "");
+        Container job = engine.containers().create("job", TestEngine.createRequest(removed, "sleep", "1000"), "");
+        job.start();
+        engine.crash();
+        // The machine is off: nobody deals with this end.
+        Files.writeString(
+                Path.of("/proc", Integer.toString(job.record().getState().getPid()), "oom_score_adj"), "0");
+        new ProcessBuilder(
+                        "kill", "-9", Integer.toString(job.record().getState().getPid()))
+                .start()
+                .waitFor();
+        engine.events.clear();
+        engine.recover();
+        engine.awaitEvent(event -> event.action().equals("start") && event.id().equals(always.id()));
+        assertThat(status(engine.containers().require(always.id()))).isEqualTo(ContainerStatus.RUNNING);
+        assertThat(status(engine.containers().require(unlessStopped.id()))).isEqualTo(ContainerStatus.EXITED);
+        assertThat(status(engine.containers().require(never.id()))).isEqualTo(ContainerStatus.CREATED);
+        for (String name : List.of("made", "job")) {
+            while (engine.containers().all().stream()
+                    .anyMatch(each -> each.record().getName().equals(name))) {
+                engine.awaitEvent(event -> event.action().equals("destroy"));
+            }
+            engine.containers().create(name, TestEngine.createRequest("true"), "");
+        }
+    }
+
+    @Test
+    void exitingContainerHasNoProcessList() throws Exception {
+        Container container = engine.containers().create("", TestEngine.createRequest("true"), "");
+        CompletableFuture<Void> ending = engine.hangAtNextDetach();
+        container.start();
+        ending.get(60, TimeUnit.SECONDS);
+        assertThatThrownBy(() -> container.processes(""))
+                .isInstanceOfSatisfying(
+                        EngineException.class, e -> assertThat(e.kind()).isEqualTo(EngineException.Kind.CONFLICT))
+                .hasMessage("container " + container.id() + " is not running");
+        engine.restart();
+    }
+
+    @Test
+    void recordsExitWhenCleanupFails() throws Exception {
+        Container container = engine.startSleeper(HostConfig.getDefaultInstance());
+        engine.failingDetaches.set(2);
+        container.kill("KILL");
+        assertThat(status(container)).isEqualTo(ContainerStatus.EXITED);
+        engine.hangAtNextDetach().get(60, TimeUnit.SECONDS);
+        assertThat(engine.failingDetaches).hasValue(0);
+        engine.restart();
+    }
+
+    @Test
+    void containerWithUnhandledExitCanBePausedAndRead() throws Exception {
+        HostConfig host = HostConfig.newBuilder().setPidMode("host").build();
+        // What outlives the first process holds the output open, which puts the end off.
+        Container container = engine.containers()
+                .create("", TestEngine.createRequest(host, "sh", "-c", "echo made > /x; sleep 1000 & echo up"), "");
+        container.start();
+        Path process =
+                Path.of("/proc", Integer.toString(container.record().getState().getPid()), "root/x");
+        while (Files.exists(process)) {
+            Thread.onSpinWait();
+        }
+        container.pauseForCommit(true).close();
+        assertThat(container.files().stat("/x").sizeBytes()).isEqualTo(5);
+    }
+
+    @Test
+    void negativeQuotaRemovesLimit() throws Exception {
+        Resources limited =
+                Resources.newBuilder().setCpuPeriod(100_000).setCpuQuota(50_000).build();
+        Container container = engine.startSleeper(
+                HostConfig.newBuilder().setResources(limited).build());
+        assertThat(quota(container)).isEqualTo("50000");
+        container.update(limited.toBuilder().setCpuQuota(-1).build(), null);
+        assertThat(quota(container)).isIn("-1", "max");
+    }
+
+    /** Reads the limit where the kernel has it, in the first or the second version of control groups. */
+    private static String quota(Container container) throws IOException {
+        Path groups = Path.of("/sys/fs/cgroup");
+        for (Path file : List.of(
+                groups.resolve("skep-test/" + container.id() + "/cpu.max"),
+                groups.resolve("cpu/skep-test/" + container.id() + "/cpu.cfs_quota_us"))) {
+            if (Files.exists(file)) {
+                return Files.readString(file).strip().split(" ", -1)[0];
+            }
+        }
+        throw new AssertionError("no control group of " + container.id());
+    }
+}

@@ -1,0 +1,151 @@
+package io.skep.gossip;
+
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encrypts and decrypts gossip messages with AES-GCM. All keys decrypt, and the middle one encrypts. Nodes that are one
+ * rotation apart can therefore communicate: each one's primary key is in the other's keyring.
+ *
+ * <p>Not thread-safe.
+ */
+final class GossipKeyring {
+    /** By how much sealed bytes are longer. */
+    static final int OVERHEAD_BYTES = 1 + 12 + 16;
+
+    /** The head of a sealed message in a stream: its kind and the length of what follows. */
+    static final int HEAD_BYTES = 5;
+
+    private static final byte ENCRYPTED = 10;
+    private static final int NONCE_BYTES = 12;
+    private static final int TAG_BITS = 128;
+    private static final byte VERSION_PADDED = 0;
+    private static final byte VERSION = 1;
+    private static final byte[] NO_HEAD = {};
+
+    /** The first seals. It is also what opens most messages. */
+    private final List<SecretKeySpec> keys = new ArrayList<>();
+
+    private final RandomGenerator random;
+    private final Cipher cipher;
+
+    /** @param random makes nonces, so it has to be a secure one */
+    GossipKeyring(List<Gossip.Key> keys, RandomGenerator random) {
+        if (keys.isEmpty()) {
+            throw new IllegalArgumentException("at least one gossip key is required");
+        }
+        keys.stream()
+                .sorted(Comparator.comparingLong(Gossip.Key::lamportTime))
+                .forEach(key -> this.keys.add(new SecretKeySpec(key.secret().toByteArray(), "AES")));
+        this.keys.addFirst(this.keys.remove(keys.size() / 2));
+        this.random = random;
+        try {
+            this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java runtime does not support AES-GCM", e);
+        }
+    }
+
+    byte[] encryptDatagram(byte[] plain) {
+        return encrypt(plain, NO_HEAD);
+    }
+
+    /** Seals a message for a stream, its head included. */
+    byte[] encryptStream(byte[] plain) {
+        return encrypt(
+                plain,
+                ByteBuffer.allocate(HEAD_BYTES)
+                        .put(ENCRYPTED)
+                        .putInt(OVERHEAD_BYTES + plain.length)
+                        .array());
+    }
+
+    /** Returns how many bytes follow a head in a stream. */
+    static int length(ByteBuffer head) {
+        int length = head.getInt(1);
+        if (head.get(0) != ENCRYPTED || length < OVERHEAD_BYTES || length > MemberlistCodec.STREAM_BYTES_MAX) {
+            throw new MalformedMessageException(
+                    "stream message is not encrypted or is larger than " + MemberlistCodec.STREAM_BYTES_MAX + " bytes");
+        }
+        return length;
+    }
+
+    ByteBuffer decryptDatagram(ByteBuffer encrypted) {
+        return decrypt(encrypted, NO_HEAD);
+    }
+
+    /** Opens a message of a stream, its head included. */
+    ByteBuffer decryptStream(ByteBuffer encrypted) {
+        byte[] head = new byte[HEAD_BYTES];
+        encrypted.get(head);
+        return decrypt(encrypted, head);
+    }
+
+    private byte[] encrypt(byte[] plain, byte[] head) {
+        byte[] nonce = new byte[NONCE_BYTES];
+        random.nextBytes(nonce);
+        byte[] encrypted = new byte[head.length + OVERHEAD_BYTES + plain.length];
+        System.arraycopy(head, 0, encrypted, 0, head.length);
+        encrypted[head.length] = VERSION;
+        System.arraycopy(nonce, 0, encrypted, head.length + 1, NONCE_BYTES);
+        try {
+            cipher.init(Cipher.ENCRYPT_MODE, keys.getFirst(), new GCMParameterSpec(TAG_BITS, nonce));
+            cipher.updateAAD(head);
+            cipher.doFinal(plain, 0, plain.length, encrypted, head.length + 1 + NONCE_BYTES);
+            return encrypted;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("failed to encrypt a gossip message", e);
+        }
+    }
+
+    private ByteBuffer decrypt(ByteBuffer encrypted, byte[] head) {
+        if (encrypted.remaining() < OVERHEAD_BYTES) {
+            throw new MalformedMessageException("message is too short to be encrypted");
+        }
+        byte version = encrypted.get();
+        if (version != VERSION && version != VERSION_PADDED) {
+            throw new MalformedMessageException("message is not encrypted or has an unknown encryption version");
+        }
+        byte[] nonce = new byte[NONCE_BYTES];
+        encrypted.get(nonce);
+        byte[] plain = null;
+        for (int i = 0; plain == null && i < keys.size(); i++) {
+            plain = decrypt(keys.get(i), nonce, head, encrypted);
+        }
+        if (plain == null) {
+            throw new MalformedMessageException("no gossip key of this cluster can decrypt the message");
+        }
+        return ByteBuffer.wrap(plain, 0, plain.length - (version == VERSION_PADDED ? padding(plain) : 0));
+    }
+
+    private byte @Nullable [] decrypt(SecretKeySpec key, byte[] nonce, byte[] head, ByteBuffer encrypted) {
+        try {
+            cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(TAG_BITS, nonce));
+            cipher.updateAAD(head);
+            ByteBuffer plain = ByteBuffer.allocate(cipher.getOutputSize(encrypted.remaining()));
+            cipher.doFinal(encrypted.duplicate(), plain);
+            return plain.array();
+        } catch (AEADBadTagException e) {
+            return null;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("failed to decrypt a gossip message", e);
+        }
+    }
+
+    private static int padding(byte[] plain) {
+        int padding = plain.length == 0 ? 0 : plain[plain.length - 1];
+        if (padding < 1 || padding > 16 || padding > plain.length) {
+            throw new MalformedMessageException("message has invalid padding");
+        }
+        return padding;
+    }
+}

@@ -1,0 +1,907 @@
+package io.skep.gossip;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.skep.gossip.Gossip.Entry;
+import io.skep.gossip.Gossip.Listener;
+import io.skep.gossip.Gossip.Member;
+import io.skep.gossip.MemberlistMessage.User;
+import io.skep.gossip.NetworkDbPeer.Attachment;
+import io.skep.gossip.NetworkDbPeer.Presence;
+import io.skep.gossip.TableEntry.EntryKey;
+import io.skep.gossip.wire.BulkSyncMessage;
+import io.skep.gossip.wire.Checksums;
+import io.skep.gossip.wire.CompoundMessage;
+import io.skep.gossip.wire.EndpointRecord;
+import io.skep.gossip.wire.GossipMessage;
+import io.skep.gossip.wire.MessageType;
+import io.skep.gossip.wire.NetworkEntry;
+import io.skep.gossip.wire.NetworkEvent;
+import io.skep.gossip.wire.NetworkPushPull;
+import io.skep.gossip.wire.NodeEvent;
+import io.skep.gossip.wire.Noted;
+import io.skep.gossip.wire.TableEvent;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replicates per-network tables, compatible with Docker Engine's NetworkDB. A node stores the entries of the networks
+ * that it has joined, each at its owner's latest Lamport time. Changes arrive by gossip, and periodically by a bulk
+ * sync with another node in the network.
+ *
+ * <p>An entry exists only while its owner is alive and in the network; after that, each node removes it without a
+ * message. A tombstone is kept for 30 minutes, so that a node that missed the deletion cannot resurrect the entry.
+ * Stale claims about this node's own entries are corrected.
+ *
+ * <p>Gossip can be lost for good during a short outage. Skep nodes therefore send per-network checksums with each
+ * second's ping, and bulk sync as soon as these differ, but not while they match.
+ */
+final class NetworkDb implements Memberlist.Delegate {
+    /** Bytes of a value that still reach others. */
+    static final int VALUE_BYTES_MAX = 32 << 10;
+
+    private static final int REMEMBER_DELETED_SECONDS = 1800;
+    private static final int REMEMBER_LEFT_MILLIS = 1_825_000;
+    private static final int REMEMBER_GONE_MILLIS = 24 * 3600 * 1000;
+    private static final int REAP_MILLIS = 5000;
+    private static final int SYNC_MILLIS = 30_000;
+
+    /** How many nodes a newcomer of a network asks for its entries. */
+    private static final int FIRST_SYNCS = 3;
+
+    /** How many nodes are told of an own change at once. The others hear it from them. */
+    private static final int FRESH_NODES = 64;
+
+    /** How many engines are told all entries again when a network is new here. */
+    private static final int AFFIRM_NODES = 16;
+
+    /** How long a network's news says with each change that this node takes part. */
+    private static final int INTRODUCE_MILLIS = 60_000;
+
+    /** An own entry of an earlier life is deleted if it was not put again within this time. */
+    private static final int RECLAIM_MILLIS = 20_000;
+
+    private static final int RETRY_GONE_MILLIS = 1000;
+    private static final int RETRY_GONE_MILLIS_MAX = 30_000;
+    private static final int HEAL_MILLIS = 500;
+    private static final int GREET_MILLIS = 50;
+
+    /** Until then all nodes have heard of one that is new, and of its networks. */
+    private static final int KNOWN_MILLIS = 2000;
+
+    /** How many checksums fit into a datagram beside a ping. */
+    private static final int CHECKSUMS_MAX = 24;
+
+    private static final int BULK_BROADCASTS_MAX = 500;
+    private static final int DEPTH_MAX = 4;
+
+    /** What a message of several costs beside them, and each of them beside its length. */
+    private static final int ENVELOPE_BYTES = 16;
+
+    private static final int MESSAGE_BYTES = 8;
+
+    /** The local state of one network. */
+    private final class NetworkState {
+        private final String id;
+        private boolean attached;
+        private long attachedMillis;
+
+        /** Whether others were asked for their entries. */
+        private boolean asked;
+
+        /** Whether somebody told all entries. Before, nothing is passed on: others know it. */
+        private boolean synced;
+
+        private final Map<EntryKey, TableEntry> entries = new LinkedHashMap<>();
+        private final BroadcastQueue news = new BroadcastQueue();
+        private final TimerQueue.CoalescingTimer gossip = timers.new CoalescingTimer(() -> gossip(this));
+        private long gossipedMillis;
+
+        /** Whether the latest checksum of another node since the last regular exchange was the own one. */
+        private boolean agreed;
+
+        /** Until then a difference leads to no further exchange. */
+        private long repairingMillis;
+
+        private NetworkState(String id) {
+            this.id = id;
+        }
+
+        /** Whether it takes part, and has no news that others may just not have heard yet. */
+        private boolean isSettled() {
+            return attached && news.size() == 0;
+        }
+
+        /** There is news to tell. */
+        private void hurry() {
+            gossip.scheduleWithin(
+                    Math.max(Memberlist.FRESH_MILLIS, gossipedMillis + Memberlist.PAUSE_MILLIS - timers.now()));
+        }
+    }
+
+    private final TimerQueue timers;
+    private final GossipTransport transport;
+    private final RandomGenerator random;
+    private final Listener listener;
+    private final String self;
+    private final Memberlist membership;
+    private final Map<String, NetworkDbPeer> peers = new TreeMap<>();
+    private final Map<String, NetworkState> networks = new TreeMap<>();
+
+    /** Networks of this node, those that it left too. */
+    private final Map<String, Attachment> attachments = new TreeMap<>();
+
+    private final BroadcastQueue nodeBroadcasts = new BroadcastQueue();
+    private final BroadcastQueue networkBroadcasts = new BroadcastQueue();
+    private final TimerQueue.CoalescingTimer members;
+    private final TimerQueue.CoalescingTimer heal;
+    private final TimerQueue.CoalescingTimer greet;
+    private long startedMillis;
+    private long networkClock;
+    private long tableClock;
+
+    NetworkDb(
+            TimerQueue timers,
+            GossipTransport transport,
+            RandomGenerator random,
+            String name,
+            InetSocketAddress address,
+            String meta,
+            Listener listener) {
+        this.timers = timers;
+        this.transport = transport;
+        this.random = random;
+        this.listener = listener;
+        this.self = name;
+        this.members = timers.new CoalescingTimer(this::notifyMembers);
+        this.heal = timers.new CoalescingTimer(this::resync);
+        this.greet = timers.new CoalescingTimer(this::initialSync);
+        this.membership = new Memberlist(timers, transport, random, name, address, ByteString.copyFromUtf8(meta), this);
+    }
+
+    Memberlist membership() {
+        return membership;
+    }
+
+    void start() {
+        startedMillis = timers.now();
+        membership.start();
+        members.scheduleWithin(Memberlist.PAUSE_MILLIS);
+        announce(NodeEvent.Type.JOIN);
+        timers.schedule(REAP_MILLIS, this::reap);
+        timers.schedule(random.nextInt(SYNC_MILLIS), this::sync);
+        timers.schedule(RETRY_GONE_MILLIS, this::reconnectFailed);
+    }
+
+    void leaveCluster() {
+        announce(NodeEvent.Type.LEAVE);
+    }
+
+    void join(String networkId) {
+        NetworkState network = networks.computeIfAbsent(networkId, NetworkState::new);
+        if (network.attached) {
+            return;
+        }
+        network.attached = true;
+        network.attachedMillis = timers.now();
+        attachments.put(networkId, new Attachment(++networkClock, Long.MAX_VALUE));
+        announce(networkId);
+        greet.scheduleWithin(Memberlist.FRESH_MILLIS);
+        network.entries.forEach((place, held) -> news(network, place, held));
+    }
+
+    void leave(String networkId) {
+        NetworkState network = networks.remove(networkId);
+        if (network == null) {
+            return;
+        }
+        if (network.attached) {
+            attachments.put(networkId, new Attachment(++networkClock, timers.now() + REMEMBER_LEFT_MILLIS));
+            announce(networkId);
+        }
+        network.attached = false;
+        removeEntries(network, null, listener::removed);
+    }
+
+    void put(String networkId, String table, String key, ByteString value) {
+        NetworkState network = networks.computeIfAbsent(networkId, NetworkState::new);
+        EntryKey place = new EntryKey(table, key);
+        TableEntry before = TableEntry.live(network.entries.get(place));
+        TableEntry own = before != null && before.owner().equals(self) ? before : null;
+        if (own != null && own.value().equals(value)) {
+            return;
+        }
+        if (own != null && !disables(table, own.value(), value)) {
+            // Engines take a change for nothing else than the end of a service's part in an entry.
+            TableEntry deleted = deleted(own.value());
+            TableEntry created = new TableEntry(++tableClock, self, value);
+            network.entries.put(place, created);
+            news(
+                    network,
+                    place,
+                    NetworkDbMessages.compound(List.of(
+                            NetworkDbMessages.of(network.id, place, deleted, timers.now()),
+                            NetworkDbMessages.of(network.id, place, created, timers.now()))));
+            return;
+        }
+        if (before != null && own == null) {
+            listener.removed(entry(networkId, place, before));
+        }
+        TableEntry held = new TableEntry(++tableClock, self, value);
+        network.entries.put(place, held);
+        TableEvent.Type type = own == null ? TableEvent.Type.CREATE : TableEvent.Type.UPDATE;
+        news(network, place, NetworkDbMessages.of(type, network.id, place, held, timers.now()));
+    }
+
+    void acknowledge(Entry entry) {
+        NetworkDbPeer owner = peers.get(entry.owner());
+        if (owner != null && owner.node.isPresent()) {
+            Noted noted = Noted.newBuilder()
+                    .setNodeName(self)
+                    .setNetworkId(entry.networkId())
+                    .setKey(entry.key())
+                    .build();
+            transport.sendDatagram(
+                    owner.node.address, MemberlistCodec.encodeDatagram(new User(NetworkDbMessages.of(noted))));
+        }
+    }
+
+    void remove(String networkId, String table, String key) {
+        NetworkState network = networks.get(networkId);
+        EntryKey place = new EntryKey(table, key);
+        TableEntry before = network == null ? null : TableEntry.live(network.entries.get(place));
+        if (network == null || before == null || !before.owner().equals(self)) {
+            return;
+        }
+        if (!network.attached) {
+            network.entries.remove(place);
+            return;
+        }
+        TableEntry deleted = deleted(before.value());
+        network.entries.put(place, deleted);
+        news(network, place, deleted);
+    }
+
+    @Override
+    public ByteString localState(boolean join) {
+        if (join) {
+            networkClock++;
+            attachments.replaceAll((network, attachment) ->
+                    attachment.leaving() ? attachment : new Attachment(networkClock, Long.MAX_VALUE));
+        }
+        NetworkPushPull.Builder state =
+                NetworkPushPull.newBuilder().setLTime(networkClock).setNodeName(self);
+        attachments.forEach(
+                (network, attachment) -> state.addNetworks(NetworkDbMessages.entry(self, network, attachment)));
+        peers.forEach((name, peer) -> peer.networks.forEach(
+                (network, attachment) -> state.addNetworks(NetworkDbMessages.entry(name, network, attachment))));
+        return NetworkDbMessages.of(state.build());
+    }
+
+    @Override
+    public void mergeRemoteState(ByteString body) {
+        try {
+            GossipMessage message = GossipMessage.parseFrom(body);
+            if (message.getType() != MessageType.PUSH_PULL) {
+                return;
+            }
+            NetworkPushPull state = NetworkPushPull.parseFrom(message.getData());
+            nodeEvent(NodeEvent.newBuilder()
+                    .setType(NodeEvent.Type.JOIN)
+                    .setLTime(state.getLTime())
+                    .setNodeName(state.getNodeName())
+                    .build());
+            for (NetworkEntry entry : state.getNetworksList()) {
+                networkEvent(NetworkEvent.newBuilder()
+                        .setType(entry.getLeaving() ? NetworkEvent.Type.LEAVE : NetworkEvent.Type.JOIN)
+                        .setLTime(entry.getLTime())
+                        .setNodeName(entry.getNodeName())
+                        .setNetworkId(entry.getNetworkId())
+                        .build());
+            }
+        } catch (InvalidProtocolBufferException e) {
+            throw new MalformedMessageException("failed to decode NetworkDB push/pull state", e);
+        }
+    }
+
+    @Override
+    public void handleMessage(ByteString body) {
+        message(body, false, 0);
+    }
+
+    @Override
+    public void nodeJoined(MemberlistNode node) {
+        for (NetworkDbPeer other : peers.values()) {
+            if (other.node.address.equals(node.address)
+                    && !other.node.name.equals(node.name)
+                    && other.presence != Presence.LEFT) {
+                // It started anew under another name.
+                removePeer(other, Presence.LEFT, listener::orphaned);
+            }
+        }
+        NetworkDbPeer peer = peers.get(node.name);
+        if (peer == null) {
+            peers.put(node.name, new NetworkDbPeer(node));
+        } else {
+            peer.node = node;
+            if (peer.presence != Presence.ACTIVE) {
+                setPresence(peer, Presence.ACTIVE);
+                peer.missed = true;
+                heal.scheduleWithin(random.nextInt(HEAL_MILLIS));
+            }
+        }
+        members.scheduleWithin(Memberlist.PAUSE_MILLIS);
+    }
+
+    @Override
+    public void nodeLeft(MemberlistNode node) {
+        NetworkDbPeer peer = peers.get(node.name);
+        if (peer != null && peer.presence == Presence.ACTIVE) {
+            if (node.state == MemberlistMessage.State.LEFT) {
+                removePeer(peer, Presence.LEFT, listener::removed);
+            } else {
+                removePeer(peer, Presence.FAILED, listener::orphaned);
+            }
+        }
+        members.scheduleWithin(Memberlist.PAUSE_MILLIS);
+    }
+
+    @Override
+    public List<ByteString> takeBroadcasts(int bytesMax, int overheadBytes, int sendingsMax) {
+        List<ByteString> taken = new ArrayList<>(networkBroadcasts.take(bytesMax, overheadBytes, sendingsMax));
+        int left = bytesMax;
+        for (ByteString message : taken) {
+            left -= overheadBytes + message.size();
+        }
+        taken.addAll(nodeBroadcasts.take(left, overheadBytes, sendingsMax));
+        return taken;
+    }
+
+    @Override
+    public boolean hasBroadcasts() {
+        return nodeBroadcasts.size() + networkBroadcasts.size() > 0;
+    }
+
+    @Override
+    public ByteString pingPayload(MemberlistNode node) {
+        List<NetworkState> settled = new ArrayList<>(networks.values());
+        settled.removeIf(network -> !network.isSettled());
+        if (!node.isSkep() || settled.isEmpty()) {
+            return ByteString.EMPTY;
+        }
+        Checksums.Builder checksums = Checksums.newBuilder().setNodeName(self);
+        for (NetworkState network : Memberlist.pick(settled, CHECKSUMS_MAX, random)) {
+            checksums.putNetworks(network.id, TableEntry.checksum(network.entries));
+        }
+        return NetworkDbMessages.of(checksums.build());
+    }
+
+    private void compare(Checksums theirs) {
+        NetworkDbPeer peer = peers.get(theirs.getNodeName());
+        if (peer == null || peer.presence != Presence.ACTIVE) {
+            return;
+        }
+        theirs.getNetworksMap().forEach((id, checksum) -> {
+            NetworkState network = networks.get(id);
+            if (network == null || !network.isSettled()) {
+                return;
+            }
+            network.agreed = peer.isInNetwork(id) && checksum == TableEntry.checksum(network.entries);
+            if (!network.agreed && timers.now() >= network.repairingMillis) {
+                // A difference may last, as while nodes disagree on who is dead: at most 1,000 entries a second then.
+                network.repairingMillis = timers.now() + network.entries.size();
+                peer.missed = true;
+                heal.scheduleWithin(0);
+            }
+        });
+    }
+
+    private void message(ByteString body, boolean bulk, int depth) {
+        if (depth > DEPTH_MAX) {
+            throw new MalformedMessageException("messages are nested too deeply");
+        }
+        try {
+            GossipMessage message = GossipMessage.parseFrom(body);
+            ByteString data = message.getData();
+            switch (message.getType()) {
+                case NODE_EVENT -> {
+                    NodeEvent event = NodeEvent.parseFrom(data);
+                    if (nodeEvent(event)) {
+                        nodeBroadcasts.add(event.getNodeName(), body, 0);
+                        membership.scheduleGossip();
+                    }
+                }
+                case NETWORK_EVENT -> {
+                    NetworkEvent event = NetworkEvent.parseFrom(data);
+                    if (networkEvent(event)) {
+                        networkBroadcasts.add(List.of(event.getNodeName(), event.getNetworkId()), body, 0);
+                        membership.scheduleGossip();
+                    }
+                }
+                case TABLE_EVENT -> tableEvent(TableEvent.parseFrom(data), body, bulk);
+                case BULK_SYNC -> bulkSync(BulkSyncMessage.parseFrom(data), depth);
+                case COMPOUND -> {
+                    for (CompoundMessage.SimpleMessage part :
+                            CompoundMessage.parseFrom(data).getMessagesList()) {
+                        message(part.getPayload(), bulk, depth + 1);
+                    }
+                }
+                case CHECKSUMS -> compare(Checksums.parseFrom(data));
+                case NOTED -> {
+                    Noted noted = Noted.parseFrom(data);
+                    listener.acknowledged(noted.getNetworkId(), noted.getKey(), noted.getNodeName());
+                }
+                default -> {}
+            }
+        } catch (InvalidProtocolBufferException e) {
+            throw new MalformedMessageException("failed to decode NetworkDB message", e);
+        }
+    }
+
+    /** Returns whether that was new. */
+    private boolean nodeEvent(NodeEvent event) {
+        networkClock = witness(networkClock, event.getLTime());
+        NetworkDbPeer peer = peers.get(event.getNodeName());
+        if (peer == null || event.getLTime() <= peer.time) {
+            return false;
+        }
+        peer.time = event.getLTime();
+        if (!peer.node.isPresent()) {
+            return false;
+        }
+        if (event.getType() == NodeEvent.Type.LEAVE && peer.presence != Presence.LEFT) {
+            removePeer(peer, Presence.LEFT, listener::removed);
+            return true;
+        }
+        if (event.getType() == NodeEvent.Type.JOIN && peer.presence != Presence.ACTIVE) {
+            setPresence(peer, Presence.ACTIVE);
+            return true;
+        }
+        return false;
+    }
+
+    /** Returns whether that was new. */
+    private boolean networkEvent(NetworkEvent event) {
+        networkClock = witness(networkClock, event.getLTime());
+        String id = event.getNetworkId();
+        boolean leaves = event.getType() == NetworkEvent.Type.LEAVE;
+        if (event.getNodeName().equals(self)) {
+            correct(id, event.getLTime(), leaves);
+            return false;
+        }
+        NetworkDbPeer peer = peers.get(event.getNodeName());
+        if (peer == null) {
+            return false;
+        }
+        Attachment before = peer.networks.get(id);
+        if (before == null ? leaves || peer.presence != Presence.ACTIVE : before.time() >= event.getLTime()) {
+            return false;
+        }
+        peer.networks.put(
+                id, new Attachment(event.getLTime(), leaves ? timers.now() + REMEMBER_LEFT_MILLIS : Long.MAX_VALUE));
+        NetworkState network = networks.get(id);
+        if (network != null && leaves) {
+            removeEntries(network, peer.node.name, listener::removed);
+        } else if (network != null && !network.asked) {
+            greet.scheduleWithin(GREET_MILLIS);
+        }
+        return true;
+    }
+
+    private void tableEvent(TableEvent event, ByteString body, boolean bulk) {
+        tableClock = witness(tableClock, event.getLTime());
+        NetworkState network = networks.get(event.getNetworkId());
+        if (network == null || !network.attached) {
+            return;
+        }
+        EntryKey place = new EntryKey(event.getTableName(), event.getKey());
+        TableEntry before = network.entries.get(place);
+        boolean deletes = event.getType() == TableEvent.Type.DELETE;
+        if (event.getNodeName().equals(self)) {
+            correct(network, place, before, event);
+            return;
+        }
+        if (before != null
+                && before.owner().equals(self)
+                && !before.isTombstone()
+                && timers.now() < startedMillis + RECLAIM_MILLIS) {
+            // After an address change this node has a new name and a new clock: its entries must outrank the old ones.
+            if (event.getLTime() >= before.time()) {
+                TableEntry again = new TableEntry(++tableClock, self, before.value());
+                network.entries.put(place, again);
+                news(network, place, again);
+            }
+            return;
+        }
+        NetworkDbPeer owner = peers.get(event.getNodeName());
+        if (owner == null || !owner.isInNetwork(network.id)) {
+            if (owner != null && owner.presence == Presence.ACTIVE) {
+                owner.missed = true;
+                heal.scheduleWithin(HEAL_MILLIS);
+            }
+            return;
+        }
+        if (before != null && before.time() >= event.getLTime()) {
+            return;
+        }
+        int residual = event.getResidualReapTime() > 0 ? event.getResidualReapTime() : REMEMBER_DELETED_SECONDS;
+        TableEntry held = new TableEntry(
+                event.getLTime(),
+                event.getNodeName(),
+                event.getValue(),
+                deletes ? timers.now() + 1000L * residual : Long.MAX_VALUE);
+        network.entries.put(place, held);
+        notifyListener(network.id, place, before, held);
+        if (network.synced
+                && (!bulk || network.news.size() < BULK_BROADCASTS_MAX)
+                && (!deletes || residual > REMEMBER_DELETED_SECONDS / 6)) {
+            network.news.add(place, body, 0);
+            network.hurry();
+        }
+    }
+
+    /** Tells the listener what an entry has become. */
+    private void notifyListener(String networkId, EntryKey place, @Nullable TableEntry before, TableEntry now) {
+        TableEntry was = TableEntry.live(before);
+        if (now.isTombstone()) {
+            if (was != null) {
+                listener.removed(entry(networkId, place, was));
+            }
+        } else if (was == null
+                || !was.value().equals(now.value())
+                || !was.owner().equals(now.owner())) {
+            listener.put(entry(networkId, place, now));
+        }
+    }
+
+    /** Somebody says of an own entry what is not so: from an earlier life of this node, or very late. */
+    private void correct(NetworkState network, EntryKey place, @Nullable TableEntry own, TableEvent event) {
+        boolean deletes = event.getType() == TableEvent.Type.DELETE;
+        if (own != null && own.owner().equals(self)) {
+            boolean same = own.isTombstone() == deletes && own.value().equals(event.getValue());
+            if (event.getLTime() > own.time() && same) {
+                network.entries.put(place, new TableEntry(event.getLTime(), self, own.value(), own.reapAtMillis()));
+            } else if (event.getLTime() >= own.time() && !same) {
+                TableEntry again =
+                        own.isTombstone() ? deleted(own.value()) : new TableEntry(++tableClock, self, own.value());
+                network.entries.put(place, again);
+                news(network, place, again);
+            }
+            return;
+        }
+        if (deletes || own != null) {
+            return;
+        }
+        long wait = startedMillis + RECLAIM_MILLIS - timers.now();
+        if (wait > 0) {
+            timers.schedule(wait, () -> {
+                NetworkState current = networks.get(network.id);
+                if (current != null && current.attached && !current.entries.containsKey(place)) {
+                    correct(current, place, null, event);
+                }
+            });
+            return;
+        }
+        TableEntry deleted = deleted(event.getValue());
+        network.entries.put(place, deleted);
+        news(network, place, deleted);
+    }
+
+    /** Somebody says of an own network what is not so. */
+    private void correct(String networkId, long time, boolean leaves) {
+        Attachment own = attachments.get(networkId);
+        boolean attached = own != null && !own.leaving();
+        if (attached != leaves || (own != null && own.time() > time)) {
+            return;
+        }
+        if (!attached && timers.now() < startedMillis + RECLAIM_MILLIS) {
+            timers.schedule(RECLAIM_MILLIS, () -> correct(networkId, time, leaves));
+            return;
+        }
+        attachments.put(
+                networkId,
+                new Attachment(++networkClock, attached ? Long.MAX_VALUE : timers.now() + REMEMBER_LEFT_MILLIS));
+        announce(networkId);
+    }
+
+    private void bulkSync(BulkSyncMessage sync, int depth) {
+        tableClock = witness(tableClock, sync.getLTime());
+        NetworkDbPeer peer = peers.get(sync.getNodeName());
+        message(sync.getPayload(), true, depth + 1);
+        for (String id : sync.getNetworksList()) {
+            NetworkState network = networks.get(id);
+            if (network != null) {
+                network.synced = true;
+            }
+        }
+        if (sync.getUnsolicited() && peer != null) {
+            sync(peer, sync.getNetworksList(), false);
+        }
+    }
+
+    /** Sends a node all entries of networks. */
+    private void sync(NetworkDbPeer peer, Collection<String> networkIds, boolean unsolicited) {
+        long now = timers.now();
+        List<ByteString> events = new ArrayList<>();
+        for (String id : new LinkedHashSet<>(networkIds)) {
+            NetworkState network = networks.get(id);
+            if (network == null || !network.attached) {
+                continue;
+            }
+            if (now - network.attachedMillis < INTRODUCE_MILLIS) {
+                events.add(membershipEvent(id));
+            }
+            network.entries.forEach((place, held) -> {
+                if (held.reapAtMillis() > now + 1000) {
+                    events.add(NetworkDbMessages.of(id, place, held, now));
+                }
+            });
+        }
+        // The answer's time has to be later than that of the question.
+        BulkSyncMessage sync = BulkSyncMessage.newBuilder()
+                .setLTime(++tableClock)
+                .setUnsolicited(unsolicited)
+                .setNodeName(self)
+                .addAllNetworks(networkIds)
+                .setPayload(NetworkDbMessages.compound(events))
+                .build();
+        User message = new User(NetworkDbMessages.of(sync));
+        transport.sendStream(peer.node.address, MemberlistCodec.encodeStream(message), 10_000, null);
+    }
+
+    /** The exchange of all entries that comes about regularly. */
+    private void sync() {
+        timers.schedule(SYNC_MILLIS, this::sync);
+        Set<String> done = new LinkedHashSet<>();
+        for (NetworkState network : networks.values()) {
+            if (!network.attached || done.contains(network.id)) {
+                continue;
+            }
+            // Who was asked and did not answer: that must not keep news back for ever.
+            network.synced = true;
+            for (NetworkDbPeer peer : pick(peersIn(network.id), 1)) {
+                if (!network.agreed || !peer.node.isSkep()) {
+                    List<String> common = sharedNetworks(peer);
+                    done.addAll(common);
+                    sync(peer, common, true);
+                }
+            }
+            network.agreed = false;
+        }
+    }
+
+    /** Asks nodes of which something was missed for all they know. */
+    private void resync() {
+        List<NetworkDbPeer> missed = where(peer -> peer.missed && peer.presence == Presence.ACTIVE);
+        for (NetworkDbPeer peer : pick(missed, 1)) {
+            membership.pushPull(peer.node.address, false, () -> {
+                List<String> common = sharedNetworks(peer);
+                if (!common.isEmpty()) {
+                    sync(peer, common, true);
+                }
+            });
+        }
+        // That one knows of the others.
+        missed.forEach(peer -> peer.missed = false);
+    }
+
+    /** Nodes that did not say farewell may be there again, behind a network that was cut. */
+    private void reconnectFailed() {
+        List<NetworkDbPeer> failed = where(peer -> peer.presence == Presence.FAILED);
+        long latest =
+                failed.stream().mapToLong(peer -> peer.changedMillis).max().orElse(0);
+        for (NetworkDbPeer peer : pick(failed, 1)) {
+            membership.pushPull(peer.node.address, true, () -> {});
+        }
+        long patience = failed.isEmpty() ? 0 : (timers.now() - latest) / 20;
+        timers.schedule(Math.clamp(patience, RETRY_GONE_MILLIS, RETRY_GONE_MILLIS_MAX), this::reconnectFailed);
+    }
+
+    private void reap() {
+        timers.schedule(REAP_MILLIS, this::reap);
+        long now = timers.now();
+        for (NetworkState network : networks.values()) {
+            network.entries.values().removeIf(held -> held.reapAtMillis() <= now);
+        }
+        attachments.values().removeIf(attachment -> attachment.reapAtMillis() <= now);
+        for (NetworkDbPeer peer : peers.values()) {
+            peer.networks.values().removeIf(attachment -> attachment.reapAtMillis() <= now);
+        }
+        peers.values()
+                .removeIf(peer -> peer.presence != Presence.ACTIVE && now - peer.changedMillis > REMEMBER_GONE_MILLIS);
+    }
+
+    /** Tells nodes that take part in a network what is new in it. */
+    private void gossip(NetworkState network) {
+        if (network.news.size() == 0 || !network.attached) {
+            return;
+        }
+        List<NetworkDbPeer> others = peersIn(network.id);
+        if (others.isEmpty()) {
+            // Who comes later is told all.
+            network.news.clear();
+            return;
+        }
+        long now = timers.now();
+        network.gossipedMillis = now;
+        ByteString introduction =
+                now - network.attachedMillis < INTRODUCE_MILLIS ? membershipEvent(network.id) : ByteString.EMPTY;
+        int nodes = Math.max(Memberlist.GOSSIP_NODES, network.news.extraTransmits());
+        int sendings = Memberlist.retransmitLimit(others.size());
+        for (NetworkDbPeer peer : pick(others, nodes)) {
+            List<ByteString> messages = new ArrayList<>();
+            if (!introduction.isEmpty()) {
+                messages.add(introduction);
+            }
+            int left = Memberlist.DATAGRAM_BYTES - ENVELOPE_BYTES - MESSAGE_BYTES - introduction.size();
+            List<ByteString> news = network.news.take(left, MESSAGE_BYTES, sendings);
+            if (news.isEmpty()) {
+                break;
+            }
+            messages.addAll(news);
+            transport.sendDatagram(
+                    peer.node.address, MemberlistCodec.encodeDatagram(new User(NetworkDbMessages.compound(messages))));
+        }
+        if (network.news.hasUnsent()) {
+            network.hurry();
+        } else {
+            network.gossip.scheduleWithin(Memberlist.GOSSIP_MILLIS);
+        }
+    }
+
+    private void notifyMembers() {
+        Map<String, Member> byName = new TreeMap<>();
+        for (MemberlistNode node : membership.nodes()) {
+            if (node.isPresent()) {
+                byName.put(node.name, new Member(node.name, node.address.getAddress(), node.meta.toStringUtf8()));
+            }
+        }
+        listener.membersChanged(byName);
+    }
+
+    private void removePeer(NetworkDbPeer peer, Presence presence, Consumer<Entry> end) {
+        setPresence(peer, presence);
+        peer.networks.clear();
+        for (NetworkState network : networks.values()) {
+            removeEntries(network, peer.node.name, end);
+        }
+    }
+
+    private void setPresence(NetworkDbPeer peer, Presence presence) {
+        peer.presence = presence;
+        peer.changedMillis = timers.now();
+    }
+
+    /** Asks others of new networks for their entries, and tells them the own ones. */
+    private void initialSync() {
+        List<NetworkDbPeer> order = pick(where(peer -> peer.presence == Presence.ACTIVE), Integer.MAX_VALUE);
+        Map<NetworkDbPeer, List<String>> questions = new LinkedHashMap<>();
+        for (NetworkState network : networks.values()) {
+            List<NetworkDbPeer> others =
+                    order.stream().filter(peer -> peer.isInNetwork(network.id)).toList();
+            if (!network.attached || network.asked || others.isEmpty()) {
+                continue;
+            }
+            network.asked = true;
+            others.stream()
+                    .limit(FIRST_SYNCS)
+                    .forEach(peer -> questions
+                            .computeIfAbsent(peer, ignored -> new ArrayList<>())
+                            .add(network.id));
+        }
+        questions.forEach((peer, ids) -> sync(peer, ids, true));
+        if (!questions.isEmpty()) {
+            timers.schedule(KNOWN_MILLIS, this::resendToDockerEngines);
+        }
+    }
+
+    /** Engines drop what they hear too early, and would miss it until the next regular exchange. */
+    private void resendToDockerEngines() {
+        for (NetworkDbPeer peer :
+                pick(where(peer -> !peer.node.isSkep() && !sharedNetworks(peer).isEmpty()), AFFIRM_NODES)) {
+            sync(peer, sharedNetworks(peer), true);
+        }
+    }
+
+    /** Returns the networks in which both this node and another take part. */
+    private List<String> sharedNetworks(NetworkDbPeer peer) {
+        return networks.values().stream()
+                .filter(network -> network.attached && peer.isInNetwork(network.id))
+                .map(network -> network.id)
+                .toList();
+    }
+
+    private List<NetworkDbPeer> peersIn(String networkId) {
+        return where(peer -> peer.isInNetwork(networkId));
+    }
+
+    private List<NetworkDbPeer> where(Predicate<NetworkDbPeer> wanted) {
+        return new ArrayList<>(peers.values().stream().filter(wanted).toList());
+    }
+
+    private List<NetworkDbPeer> pick(List<NetworkDbPeer> from, int count) {
+        return Memberlist.pick(from, count, random);
+    }
+
+    /**
+     * Forgets the entries of an owner, or all.
+     *
+     * @param end hears of each
+     */
+    private void removeEntries(NetworkState network, @Nullable String owner, Consumer<Entry> end) {
+        Iterator<Map.Entry<EntryKey, TableEntry>> entries =
+                network.entries.entrySet().iterator();
+        while (entries.hasNext()) {
+            Map.Entry<EntryKey, TableEntry> entry = entries.next();
+            TableEntry held = entry.getValue();
+            if (owner == null || held.owner().equals(owner)) {
+                entries.remove();
+                if (!held.isTombstone() && !held.owner().equals(self)) {
+                    end.accept(entry(network.id, entry.getKey(), held));
+                }
+            }
+        }
+    }
+
+    private void announce(NodeEvent.Type type) {
+        nodeBroadcasts.add(self, NetworkDbMessages.of(type, ++networkClock, self), 0);
+        membership.scheduleGossip();
+    }
+
+    /** Tells all nodes whether this one takes part in a network. */
+    private void announce(String networkId) {
+        networkBroadcasts.add(List.of(self, networkId), membershipEvent(networkId), 0);
+        membership.scheduleGossip();
+    }
+
+    private ByteString membershipEvent(String networkId) {
+        return NetworkDbMessages.of(self, networkId, Objects.requireNonNull(attachments.get(networkId)));
+    }
+
+    /** Tells what an own entry has become. */
+    private void news(NetworkState network, EntryKey place, TableEntry held) {
+        news(network, place, NetworkDbMessages.of(network.id, place, held, timers.now()));
+    }
+
+    private void news(NetworkState network, EntryKey place, ByteString message) {
+        if (network.attached) {
+            network.news.add(place, message, FRESH_NODES);
+            network.hurry();
+        }
+    }
+
+    private TableEntry deleted(ByteString value) {
+        return new TableEntry(++tableClock, self, value, timers.now() + 1000L * REMEMBER_DELETED_SECONDS);
+    }
+
+    private static boolean disables(String table, ByteString before, ByteString after) {
+        try {
+            return table.equals(Gossip.ENDPOINTS)
+                    && !EndpointRecord.parseFrom(before).getServiceDisabled()
+                    && EndpointRecord.parseFrom(after).getServiceDisabled();
+        } catch (InvalidProtocolBufferException e) {
+            return false;
+        }
+    }
+
+    private static long witness(long clock, long time) {
+        return time >= clock ? time + 1 : clock;
+    }
+
+    private static Entry entry(String networkId, EntryKey place, TableEntry held) {
+        return new Entry(networkId, place.table(), place.key(), held.value(), held.owner());
+    }
+}

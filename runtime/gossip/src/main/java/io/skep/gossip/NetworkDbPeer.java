@@ -1,0 +1,41 @@
+package io.skep.gossip;
+
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The state of another node in {@link NetworkDb}: its presence and the networks that it has joined. */
+final class NetworkDbPeer {
+    enum Presence {
+        ACTIVE,
+        FAILED,
+        LEFT
+    }
+
+    /** Records that a node joined or left a network at a Lamport time. */
+    record Attachment(long time, long reapAtMillis) {
+        boolean leaving() {
+            return reapAtMillis != Long.MAX_VALUE;
+        }
+    }
+
+    MemberlistNode node;
+    Presence presence = Presence.ACTIVE;
+
+    /** When it last said that it is there or goes, by its logical clock. */
+    long time;
+
+    long changedMillis;
+    final Map<String, Attachment> networks = new TreeMap<>();
+
+    /** Something of it was heard that could not be taken, as it was not known to take part. */
+    boolean missed;
+
+    NetworkDbPeer(MemberlistNode node) {
+        this.node = node;
+    }
+
+    boolean isInNetwork(String networkId) {
+        Attachment attachment = networks.get(networkId);
+        return presence == Presence.ACTIVE && attachment != null && !attachment.leaving();
+    }
+}

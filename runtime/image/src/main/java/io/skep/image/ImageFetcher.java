@@ -1,0 +1,307 @@
+package io.skep.image;
+
+import com.google.protobuf.ByteString;
+import io.skep.common.Digests;
+import io.skep.image.ImagePeers.Lookup;
+import io.skep.image.ImagePeers.Response;
+import io.skep.image.distribution.RegistryException;
+import io.skep.image.distribution.Repository;
+import io.skep.image.distribution.Repository.Download;
+import io.skep.image.distribution.Repository.Head;
+import io.skep.image.distribution.Repository.RawManifest;
+import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.ImageDocument;
+import io.skep.image.oci.Reference;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches one image from other nodes and its registry. Content addressed by digest comes from a node if one has it, and
+ * otherwise from the registry. The registry resolves tags, and nodes are consulted only if it cannot. If the registry
+ * denies access there is no fallback, except for Docker Hub, which also denies access to unknown repositories.
+ *
+ * <p>Manifests are resolved with HEAD first, and one that is stored on this or another node is not fetched again,
+ * because Docker Hub counts every manifest GET against its pull limit.
+ */
+final class ImageFetcher implements BlobSource, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ImageFetcher.class);
+
+    /** From then on the registry is asked alone. */
+    private static final int FAILURES_MAX = 2;
+
+    /** How long a registry is waited for before an image named by its digest is taken from other nodes. */
+    private static final Duration HEAD_TIMEOUT = Duration.ofSeconds(3);
+
+    private final Reference name;
+    private final Repository repository;
+    private final Supplier<Repository> anonymous;
+    private final String fingerprint;
+    private final Lookup peers;
+    private final ImageStore store;
+    private final RecentManifests recent;
+
+    /** How often nodes began to send a content. */
+    private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
+
+    /** Whether the image needs the credentials; empty while neither the registry nor a node has said so. */
+    private volatile Optional<Boolean> isPrivate = Optional.empty();
+
+    /**
+     * Prepares the requests; nothing is sent yet.
+     *
+     * @param anonymous the same repository without credentials
+     * @param fingerprint of the credentials; empty for none
+     */
+    ImageFetcher(
+            Repository repository,
+            Supplier<Repository> anonymous,
+            String fingerprint,
+            Lookup peers,
+            ImageStore store,
+            RecentManifests recent) {
+        this.name = repository.name();
+        this.repository = repository;
+        this.anonymous = anonymous;
+        this.fingerprint = fingerprint;
+        this.peers = peers;
+        this.store = store;
+        this.recent = recent;
+    }
+
+    Reference name() {
+        return name;
+    }
+
+    private String requiredFingerprint() {
+        return isPrivate.orElse(false) ? fingerprint : "";
+    }
+
+    /** Returns the labels of a blob that is fetched for this image. */
+    Map<String, String> labels() {
+        Map<String, String> labels = new HashMap<>(ImagePush.sourceLabel(name));
+        if (isPrivate.orElse(false)) {
+            labels.putAll(PrivateContent.label(name, fingerprint));
+        }
+        return labels;
+    }
+
+    /** Records on a stored content whether it needs credentials, as that may have changed since it was fetched. */
+    void recordAccess(String digest) {
+        if (isPrivate.isPresent()
+                && store.contents()
+                        .info(digest)
+                        .filter(info -> !PrivateContent.fingerprint(info, name).equals(requiredFingerprint()))
+                        .isPresent()) {
+            store.contents().label(digest, PrivateContent.label(name, requiredFingerprint()));
+        }
+    }
+
+    /** Fetches the manifest or index that the name stands for. */
+    RawManifest resolve() throws IOException, InterruptedException {
+        return remember(name.digest().isEmpty() ? byTag(name.tag()) : byDigest(name.digest()));
+    }
+
+    /** Fetches a manifest that an index lists. */
+    RawManifest child(ContentDescriptor entry) throws IOException, InterruptedException {
+        return remember(localOrFetch(new Head(entry.mediaType(), entry.digest())));
+    }
+
+    private RawManifest remember(RawManifest document) {
+        recent.add(name, document, requiredFingerprint());
+        return document;
+    }
+
+    /** Returns a manifest that the registry has confirmed or an index lists: a stored one will do. */
+    private RawManifest localOrFetch(Head head) throws IOException, InterruptedException {
+        Optional<RawManifest> here = recent.find(name, head.digest()).map(RecentManifests.CachedManifest::document);
+        if (here.isEmpty()) {
+            here = store.storedManifest(head);
+        }
+        return here.isPresent() ? here.get() : fromPeersOrRegistry(head);
+    }
+
+    private RawManifest fromPeersOrRegistry(Head head) throws IOException, InterruptedException {
+        Optional<Response> answer = peers.read(head.digest(), 0, fingerprint);
+        if (answer.isEmpty()) {
+            return fromRegistry(head.digest());
+        }
+        try (Response found = answer.get()) {
+            if (!found.isMissing()) {
+                try {
+                    return read(found, head.digest());
+                } catch (IOException e) {
+                    LOG.info("image: failed to fetch manifest {} from another node: {}", head.digest(), e.getMessage());
+                }
+            }
+            // Before others have their turn.
+            return remember(fromRegistry(head.digest()));
+        }
+    }
+
+    private RawManifest fromRegistry(String version) throws IOException, InterruptedException {
+        RawManifest document = repository.getManifest(version);
+        checkAccess(document.descriptor().digest());
+        return document;
+    }
+
+    /** Finds out whether an image that the registry has granted is private: users log in for public images too. */
+    private void checkAccess(String digest) throws InterruptedException {
+        if (isPrivate.isPresent()) {
+            return;
+        }
+        try {
+            isPrivate = Optional.of(
+                    repository.usedCredentials() && anonymous.get().head(digest).isEmpty());
+        } catch (IOException _) {
+            isPrivate = Optional.of(true);
+        }
+    }
+
+    private RawManifest byDigest(String digest) throws IOException, InterruptedException {
+        FutureTask<Optional<Head>> check = new FutureTask<>(() -> repository.head(digest));
+        Thread.ofVirtual().name("registry-head").start(check);
+        Optional<Head> head;
+        try {
+            head = check.get(HEAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException _) {
+            return fromPeersOrRegistry(new Head("", digest));
+        } finally {
+            check.cancel(true);
+        }
+        if (head.isPresent()) {
+            checkAccess(digest);
+            return localOrFetch(head.get());
+        }
+        try {
+            return fromRegistry(digest);
+        } catch (IOException e) {
+            return fallBackToPeers(e, digest);
+        }
+    }
+
+    private RawManifest byTag(String tag) throws IOException, InterruptedException {
+        try {
+            Optional<Head> head = repository.head(tag);
+            if (head.isPresent()) {
+                checkAccess(head.get().digest());
+                try {
+                    return localOrFetch(head.get());
+                } catch (RegistryException e) {
+                    // Some registries announce a digest that they do not serve.
+                    if (e.kind() != RegistryException.Kind.NOT_FOUND) {
+                        throw e;
+                    }
+                }
+            }
+            return fromRegistry(tag);
+        } catch (IOException e) {
+            return fallBackToPeers(e, "");
+        }
+    }
+
+    /**
+     * Takes a manifest from another node after the registry has failed, unless it denied access.
+     *
+     * @param digest empty for what the tag stands for
+     */
+    private RawManifest fallBackToPeers(IOException failure, String digest) throws IOException, InterruptedException {
+        if (failure instanceof RegistryException refused
+                && refused.kind() == RegistryException.Kind.DENIED
+                && !name.domain().equals(Reference.DEFAULT_DOMAIN)) {
+            throw failure;
+        }
+        Optional<Response> answer = peers.read(digest, 0, fingerprint);
+        if (answer.isPresent()) {
+            try (Response found = answer.get()) {
+                if (!found.isMissing() && (!digest.isEmpty() || isNewerThanLocal(found))) {
+                    LOG.info(
+                            "image: pulling {} from another node after a registry error: {}",
+                            name.familiar(),
+                            failure.getMessage());
+                    return read(found, digest.isEmpty() ? found.content().digest() : digest);
+                }
+            }
+        }
+        throw failure;
+    }
+
+    private boolean isNewerThanLocal(Response found) {
+        return store.name(name.canonical())
+                .map(here -> (!found.isFallback() && here.updated().isBefore(found.taggedAt()))
+                        || here.target().digest().equals(found.content().digest()))
+                .orElse(true);
+    }
+
+    private RawManifest read(Response found, String digest) throws IOException {
+        byte[] bytes = found.in().readNBytes(ImageDocument.BYTES_MAX + 1);
+        if (bytes.length > ImageDocument.BYTES_MAX || !Digests.of(bytes).equals(digest)) {
+            throw new IOException("digest mismatch in manifest " + digest + " received from another node");
+        }
+        if (found.isPrivate() && isPrivate.isEmpty()) {
+            isPrivate = Optional.of(true);
+        }
+        return new RawManifest(ContentDescriptor.of(found.content().mediaType(), bytes), ByteString.copyFrom(bytes));
+    }
+
+    @Override
+    public Download download(String digest, long offset) throws IOException, InterruptedException {
+        Optional<Response> answer = attempts.getOrDefault(digest, 0) < FAILURES_MAX
+                ? peers.read(digest, offset, fingerprint)
+                : Optional.empty();
+        if (answer.isEmpty()) {
+            return repository.download(digest, offset);
+        }
+        Response found = answer.get();
+        if (!found.isMissing()) {
+            attempts.merge(digest, 1, Integer::sum);
+            return new Download(closing(found.in(), found), offset);
+        }
+        try {
+            Download outside = repository.download(digest, offset);
+            return new Download(closing(outside.in(), found), outside.offset());
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            found.close();
+            throw e;
+        }
+    }
+
+    private static InputStream closing(InputStream in, Response answer) {
+        return new FilterInputStream(in) {
+            @Override
+            public int read(byte[] bytes, int offset, int length) throws IOException {
+                return in.read(bytes, offset, length);
+            }
+
+            @Override
+            public void close() throws IOException {
+                try (answer) {
+                    super.close();
+                }
+            }
+        };
+    }
+
+    @Override
+    public boolean onDigestMismatch(String digest) {
+        boolean fromNode = attempts.containsKey(digest);
+        return attempts.put(digest, FAILURES_MAX) != null && fromNode;
+    }
+
+    @Override
+    public void close() {
+        peers.close();
+    }
+}

@@ -1,0 +1,127 @@
+package io.skep.image;
+
+import io.skep.common.MediaTypes;
+import io.skep.containerd.ContentStore;
+import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.ImageDocument;
+import io.skep.image.oci.OciJson;
+import io.skep.image.oci.Reference;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+
+/** Writes images as a tar archive in the OCI image layout. The output is deterministic. */
+final class OciLayoutWriter {
+    static final String BLOBS = "blobs/sha256/";
+    static final String NAME_ANNOTATION = "io.containerd.image.name";
+    static final String TAG_ANNOTATION = "org.opencontainers.image.ref.name";
+    private static final int FILE_MODE = 0444;
+    private static final int FOLDER_MODE = 0755;
+
+    private final ContentStore contents;
+    private final TarArchiveOutputStream tar;
+    private final Set<String> written = new HashSet<>();
+    private final List<Object> index = new ArrayList<>();
+    private final List<Object> lists = new ArrayList<>();
+
+    OciLayoutWriter(ContentStore contents, OutputStream out) throws IOException {
+        this.contents = contents;
+        tar = new TarArchiveOutputStream(out, StandardCharsets.UTF_8.name());
+        tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_POSIX);
+        tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_POSIX);
+        writeDirectory("blobs/");
+        writeDirectory(BLOBS);
+    }
+
+    static String path(String digest) {
+        return BLOBS + digest.substring(digest.indexOf(':') + 1);
+    }
+
+    private void writeDirectory(String name) throws IOException {
+        TarArchiveEntry entry = new TarArchiveEntry(name);
+        entry.setMode(FOLDER_MODE);
+        entry.setModTime(0);
+        tar.putArchiveEntry(entry);
+        tar.closeArchiveEntry();
+    }
+
+    private void beginFile(String name, long size) throws IOException {
+        TarArchiveEntry entry = new TarArchiveEntry(name);
+        entry.setMode(FILE_MODE);
+        entry.setModTime(0);
+        entry.setSize(size);
+        tar.putArchiveEntry(entry);
+    }
+
+    private void writeJson(String name, Object value) throws IOException {
+        byte[] bytes = OciJson.write(value);
+        beginFile(name, bytes.length);
+        tar.write(bytes);
+        tar.closeArchiveEntry();
+    }
+
+    /** Writes a content, unless it is there already. */
+    void writeBlob(ContentDescriptor content) throws IOException {
+        if (written.add(content.digest())) {
+            beginFile(path(content.digest()), content.size());
+            contents.copy(content.digest(), tar);
+            tar.closeArchiveEntry();
+        }
+    }
+
+    /** Writes all that an image for one platform is made of. */
+    void writeImage(ContentDescriptor target, ImageDocument.Manifest manifest, List<Reference> names)
+            throws IOException {
+        writeBlob(target);
+        for (ContentDescriptor child : manifest.children()) {
+            writeBlob(child);
+        }
+        Map<String, Object> list = new LinkedHashMap<>();
+        list.put("Config", path(manifest.config().digest()));
+        list.put("RepoTags", names.stream().map(Reference::familiar).toList());
+        list.put(
+                "Layers",
+                manifest.layers().stream().map(layer -> path(layer.digest())).toList());
+        lists.add(list);
+    }
+
+    /** Lists an image, which is for one platform or for several. */
+    void addIndexEntry(ContentDescriptor target, List<Reference> names) {
+        if (names.isEmpty()) {
+            index.add(target.toJson());
+        }
+        for (Reference name : names) {
+            Map<String, String> annotations = new TreeMap<>();
+            annotations.put(NAME_ANNOTATION, name.canonical());
+            annotations.put(TAG_ANNOTATION, name.tag());
+            index.add(new ContentDescriptor(
+                            target.mediaType(), target.digest(), target.size(), annotations, Optional.empty())
+                    .toJson());
+        }
+    }
+
+    /** @param withLists whether readers that do not know this layout find the images, too */
+    void finish(boolean withLists) throws IOException {
+        if (withLists) {
+            writeJson("manifest.json", lists);
+        }
+        writeJson("oci-layout", Map.of("imageLayoutVersion", "1.0.0"));
+        Map<String, Object> layout = new LinkedHashMap<>();
+        layout.put("schemaVersion", 2);
+        layout.put("mediaType", MediaTypes.OCI_INDEX);
+        layout.put("manifests", index);
+        writeJson("index.json", layout);
+        tar.finish();
+        tar.flush();
+    }
+}

@@ -1,0 +1,165 @@
+package io.skep.image.distribution;
+
+import io.skep.certs.CredentialException;
+import io.skep.certs.tls.TlsMaterial;
+import io.skep.linux.HostCertificates;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * Loads the TLS configuration of registries from one directory per {@code host:port}. {@code *.crt} files are CA
+ * certificates, trusted in addition to the host's; {@code NAME.cert} and {@code NAME.key} are a client certificate and
+ * its key.
+ */
+final class RegistryTls {
+    private static final char[] NO_PASSWORD = new char[0];
+
+    private final Path certificates;
+    private final HostCertificates host;
+
+    RegistryTls(Path certificates, HostCertificates host) {
+        this.host = host;
+        this.certificates = certificates;
+    }
+
+    /**
+     * Returns what makes connections, or nothing where trusting the CAs of the host is enough.
+     *
+     * @param authorities {@code host:port} whose folders count
+     * @param anyCertificate whether the server need not prove who it is
+     */
+    Optional<SSLSocketFactory> sockets(Collection<String> authorities, boolean anyCertificate) throws IOException {
+        List<X509Certificate> roots = new ArrayList<>();
+        List<TlsMaterial> own = new ArrayList<>();
+        for (String authority : new TreeSet<>(authorities)) {
+            Path folder = certificates.resolve(authority);
+            if (Files.isDirectory(folder)) {
+                read(folder, roots, own);
+            }
+        }
+        if (roots.isEmpty() && own.isEmpty() && !anyCertificate) {
+            return Optional.empty();
+        }
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(
+                    own.isEmpty() ? null : keyManagers(own),
+                    anyCertificate
+                            ? new TrustManager[] {new InsecureTrustManager()}
+                            : host.trust(roots).getTrustManagers(),
+                    null);
+            return Optional.of(context.getSocketFactory());
+        } catch (GeneralSecurityException e) {
+            throw new IOException("failed to configure TLS for registry: " + e.getMessage(), e);
+        }
+    }
+
+    private static void read(Path folder, List<X509Certificate> roots, List<TlsMaterial> own) throws IOException {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+            CertificateFactory factory = CertificateFactory.getInstance("X.509");
+            for (Path file : files) {
+                String name = String.valueOf(file.getFileName());
+                int dot = name.lastIndexOf('.');
+                String base = dot < 0 ? name : name.substring(0, dot);
+                switch (dot < 0 ? "" : name.substring(dot)) {
+                    case ".crt" -> {
+                        try (InputStream in = Files.newInputStream(file)) {
+                            for (Certificate certificate : factory.generateCertificates(in)) {
+                                roots.add((X509Certificate) certificate);
+                            }
+                        }
+                    }
+                    case ".cert" -> {
+                        Path key = folder.resolve(base + ".key");
+                        if (!Files.exists(key)) {
+                            throw new IOException("missing key " + key + " for client certificate " + name
+                                    + ". CA certificates must use the extension .crt");
+                        }
+                        own.add(TlsMaterial.load(null, file, key));
+                    }
+                    case ".key" -> {
+                        if (!Files.exists(folder.resolve(base + ".cert"))) {
+                            throw new IOException("missing client certificate " + folder.resolve(base + ".cert")
+                                    + " for key " + name);
+                        }
+                    }
+                    default -> {
+                        // Other files are ignored.
+                    }
+                }
+            }
+        } catch (CredentialException e) {
+            throw new IOException(e.getMessage(), e);
+        } catch (CertificateException e) {
+            throw new IOException("failed to read certificates in " + folder + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static KeyManager[] keyManagers(List<TlsMaterial> own) throws GeneralSecurityException, IOException {
+        KeyStore store = empty();
+        for (TlsMaterial each : own) {
+            store.setKeyEntry(
+                    "own-" + store.size(),
+                    each.privateKey(),
+                    NO_PASSWORD,
+                    each.chain().toArray(Certificate[]::new));
+        }
+        KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        factory.init(store, NO_PASSWORD);
+        return factory.getKeyManagers();
+    }
+
+    private static KeyStore empty() throws GeneralSecurityException, IOException {
+        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+        store.load(null, null);
+        return store;
+    }
+
+    /** Accepts any certificate, for registries configured as insecure. */
+    private static final class InsecureTrustManager extends X509ExtendedTrustManager {
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type) {}
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type) {}
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) {}
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) {}
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) {}
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) {}
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.skep.network;
+
+import io.skep.engine.record.EndpointSettings;
+import io.skep.engine.record.NetworkRecord;
+
+/**
+ * Requests swarm network attachments for standalone containers from the managers, which alone know all networks and
+ * allocate their addresses.
+ */
+public interface SwarmNetworkAttacher {
+    /** A node that is part of no swarm. */
+    SwarmNetworkAttacher NONE = new SwarmNetworkAttacher() {
+        @Override
+        public boolean isInSwarm() {
+            return false;
+        }
+
+        @Override
+        public boolean hasNetwork(String name) {
+            return false;
+        }
+
+        @Override
+        public SwarmAttachment attach(String network, String container, EndpointSettings requested) {
+            throw new IllegalStateException("this node is not part of a swarm");
+        }
+
+        @Override
+        public boolean detach(String container, String networkId) {
+            return false;
+        }
+    };
+
+    /**
+     * An attachment that the managers have allocated.
+     *
+     * @param settings the requested settings, with the allocated addresses
+     */
+    record SwarmAttachment(NetworkRecord network, EndpointSettings settings) {}
+
+    /** Whether this node is in a swarm, so that an unknown name may be a swarm network. */
+    boolean isInSwarm();
+
+    /**
+     * Whether the swarm has a network of exactly this name; waits for the managers.
+     *
+     * @throws io.skep.common.EngineException when no manager answers
+     */
+    boolean hasNetwork(String name);
+
+    /**
+     * Requests an attachment for a container that is about to start; waits for the managers.
+     *
+     * @throws io.skep.common.EngineException if the network does not exist or is not attachable
+     */
+    SwarmAttachment attach(String network, String container, EndpointSettings requested);
+
+    /** Releases an attachment without waiting; returns false if there is none. */
+    boolean detach(String container, String networkId);
+}

@@ -1,0 +1,172 @@
+package io.skep.network.dns;
+
+import io.skep.network.kernel.NamespaceCommands;
+import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.Subnet;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.ServerSocketChannel;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The embedded DNS server of a container, at 127.0.0.11. It resolves the containers on shared networks and forwards all
+ * other queries to the host's DNS servers.
+ *
+ * <p>It listens on ephemeral ports in the container's network namespace, and DNAT rules redirect port 53 to them. The
+ * container can therefore run its own DNS server on the wildcard address.
+ */
+public final class EmbeddedDnsServer implements AutoCloseable {
+    private static final InetAddress ADDRESS = Subnet.address("127.0.0.11");
+    private static final int UPSTREAMS_MAX = 3;
+    private static final int TTL_SECONDS = 600;
+
+    /** Resolves local names. Called concurrently. */
+    public interface Resolver {
+        /** Returns the addresses of a name, or nothing when it is not known. */
+        Optional<List<InetAddress>> addresses(String name);
+
+        /** Returns the name of an address. */
+        Optional<String> name(InetAddress address);
+    }
+
+    /**
+     * An upstream DNS server.
+     *
+     * @param namespace the namespace that queries are sent from
+     */
+    public record Upstream(InetAddress address, NetworkNamespace namespace) {}
+
+    private final NetworkNamespace container;
+    private final DnsListener listener;
+
+    /**
+     * Starts a server.
+     *
+     * @param upstreams called for each query that is forwarded
+     * @param singleLabelsEndHere whether unknown single-label names are not forwarded
+     * @param executor virtual threads
+     */
+    public EmbeddedDnsServer(
+            NetworkNamespace container,
+            Resolver names,
+            Supplier<List<Upstream>> upstreams,
+            boolean singleLabelsEndHere,
+            ExecutorService executor)
+            throws IOException {
+        this.container = container;
+        DatagramChannel datagrams = container.run(() -> {
+            DatagramChannel channel = DatagramChannel.open(StandardProtocolFamily.INET);
+            channel.bind(new InetSocketAddress(ADDRESS, 0));
+            return channel;
+        });
+        boolean done = false;
+        try {
+            ServerSocketChannel connections = container.run(() -> {
+                ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.INET);
+                channel.bind(new InetSocketAddress(ADDRESS, 0), DnsListener.CONNECTIONS_MAX);
+                return channel;
+            });
+            try {
+                redirect(port(datagrams.getLocalAddress()), port(connections.getLocalAddress()));
+                listener = new DnsListener(
+                        datagrams, connections, new ContainerHandler(names, upstreams, singleLabelsEndHere), executor);
+                done = true;
+            } finally {
+                if (!done) {
+                    connections.close();
+                }
+            }
+        } finally {
+            if (!done) {
+                datagrams.close();
+            }
+        }
+    }
+
+    private static int port(SocketAddress address) {
+        return ((InetSocketAddress) address).getPort();
+    }
+
+    private void redirect(int datagrams, int connections) throws IOException {
+        String rules = """
+                table ip skep_dns
+                delete table ip skep_dns
+                table ip skep_dns {
+                 chain output {
+                  type nat hook output priority -100; policy accept;
+                  ip daddr 127.0.0.11 udp dport 53 dnat to 127.0.0.11:%d
+                  ip daddr 127.0.0.11 tcp dport 53 dnat to 127.0.0.11:%d
+                 }
+                }
+                """.formatted(datagrams, connections);
+        var _ = NamespaceCommands.run(container, rules, "nft", "-f", "-");
+    }
+
+    private static final class ContainerHandler implements DnsListener.Handler {
+        private final Resolver names;
+        private final Supplier<List<Upstream>> upstreams;
+        private final boolean singleLabelsEndHere;
+        private final SecureRandom random = new SecureRandom();
+        private final DnsForwarder forwarder = new DnsForwarder();
+
+        ContainerHandler(Resolver names, Supplier<List<Upstream>> upstreams, boolean singleLabelsEndHere) {
+            this.names = names;
+            this.upstreams = upstreams;
+            this.singleLabelsEndHere = singleLabelsEndHere;
+        }
+
+        @Override
+        public boolean accepts(InetAddress client) {
+            return true;
+        }
+
+        @Override
+        public byte @Nullable [] resolveLocally(DnsQuestion question, boolean datagram) {
+            return switch (question.type()) {
+                case DnsQuestion.TYPE_A, DnsQuestion.TYPE_AAAA, DnsQuestion.TYPE_MX -> {
+                    Optional<List<InetAddress>> found = names.addresses(question.name());
+                    if (found.isPresent()) {
+                        List<InetAddress> shuffled = new ArrayList<>(found.get());
+                        Collections.shuffle(shuffled, random);
+                        yield question.addressResponse(
+                                question.type() == DnsQuestion.TYPE_MX ? List.of() : shuffled, TTL_SECONDS, datagram);
+                    }
+                    yield singleLabelsEndHere && question.name().indexOf('.') < 0
+                            ? question.emptyResponse(DnsQuestion.NO_ERROR)
+                            : null;
+                }
+                case DnsQuestion.TYPE_PTR ->
+                    question.reverseLookupAddress()
+                            .flatMap(names::name)
+                            .map(name -> question.pointerResponse(name, TTL_SECONDS, datagram))
+                            .orElse(null);
+                default -> null;
+            };
+        }
+
+        @Override
+        public byte[] forward(DnsQuestion question, InetAddress client, boolean datagram) {
+            List<DnsForwarder.Server> servers = upstreams.get().stream()
+                    .limit(UPSTREAMS_MAX)
+                    .map(each -> DnsForwarder.Server.of(each.address(), each.namespace()))
+                    .toList();
+            return forwarder.forward(servers, question, datagram);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        listener.close();
+    }
+}

@@ -1,0 +1,313 @@
+package io.skep.network.dns;
+
+import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.PortUserLookup;
+import io.skep.network.kernel.Subnet;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.ServerSocketChannel;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The DNS server for hosts on the cluster's LAN. It resolves nodes and services under one domain and forwards all other
+ * queries to this host's DNS servers.
+ *
+ * <p>It listens only on the node's own addresses, so it does not conflict with resolvers on loopback or on a VM bridge.
+ * If the port is in use, it logs the process that has it and retries.
+ *
+ * <p>Three rules prevent forwarding loops. It never forwards to itself or to the LAN DNS server of another node. It
+ * refuses a query that comes back from an upstream server while that query is in flight. And identical concurrent
+ * queries are forwarded only once.
+ *
+ * <p>Thread-safe.
+ */
+public final class LanDnsServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LanDnsServer.class);
+    private static final int PORT = 53;
+    /** How long an answer may be kept: not longer than it takes to notice that a node is lost. */
+    private static final int TTL_SECONDS = 5;
+
+    private static final long SAME_QUESTION_SECONDS = 15;
+    private static final int IPV6_NEIGHBOURS = 64;
+
+    /** Networks whose addresses nobody has on the internet. */
+    private static final List<Subnet> PRIVATE = List.of(
+            Subnet.parse("10.0.0.0/8"),
+            Subnet.parse("172.16.0.0/12"),
+            Subnet.parse("192.168.0.0/16"),
+            Subnet.parse("100.64.0.0/10"),
+            Subnet.parse("169.254.0.0/16"),
+            Subnet.parse("127.0.0.0/8"),
+            Subnet.parse("::1/128"),
+            Subnet.parse("fc00::/7"),
+            Subnet.parse("fe80::/10"));
+
+    private final String domain;
+    private final List<Subnet> clients;
+    private final Supplier<List<InetSocketAddress>> resolvers;
+    private final ExecutorService executor;
+    private final int port;
+    private final DnsForwarder forwarder = new DnsForwarder();
+    private final Map<InetAddress, DnsListener> listeners = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<byte[]>> inFlight = new ConcurrentHashMap<>();
+    private final Map<InetAddress, String> bindErrors = new HashMap<>();
+    private final AtomicBoolean warned = new AtomicBoolean();
+    private volatile LanDnsZone directory = LanDnsZone.EMPTY;
+    private boolean closed;
+
+    /**
+     * Creates a server that does not listen yet.
+     *
+     * @param domain the served domain, in lower case
+     * @param clients allowed client subnets, in addition to private networks
+     * @param resolvers supplies the upstream servers for each query
+     * @param executor virtual threads
+     */
+    public LanDnsServer(
+            String domain, List<Subnet> clients, Supplier<List<InetAddress>> resolvers, ExecutorService executor) {
+        this(
+                domain,
+                clients,
+                () -> resolvers.get().stream()
+                        .map(each -> new InetSocketAddress(each, PORT))
+                        .toList(),
+                executor,
+                PORT);
+    }
+
+    /** @param port to listen at */
+    LanDnsServer(
+            String domain,
+            List<Subnet> clients,
+            Supplier<List<InetSocketAddress>> resolvers,
+            ExecutorService executor,
+            int port) {
+        this.domain = domain;
+        this.clients = List.copyOf(clients);
+        this.resolvers = resolvers;
+        this.executor = executor;
+        this.port = port;
+    }
+
+    /** Replaces the served records. */
+    public void setZone(LanDnsZone next) {
+        directory = next;
+    }
+
+    /** Answers at these addresses of the host from now on, and at no other. */
+    public synchronized void listen(List<InetAddress> addresses) {
+        if (closed) {
+            return;
+        }
+        for (InetAddress gone : List.copyOf(listeners.keySet())) {
+            if (!addresses.contains(gone)) {
+                close(Objects.requireNonNull(listeners.remove(gone)));
+            }
+        }
+        bindErrors.keySet().retainAll(addresses);
+        for (InetAddress address : addresses) {
+            if (listeners.containsKey(address)) {
+                continue;
+            }
+            try {
+                listeners.put(address, open(address));
+                bindErrors.remove(address);
+                LOG.info("lan dns: serving domain {} on {}", domain, Subnet.text(address));
+            } catch (IOException e) {
+                String obstacle = String.valueOf(e.getMessage());
+                if (!obstacle.equals(bindErrors.put(address, obstacle))) {
+                    LOG.warn("lan dns: failed to listen on {}, will retry: {}", Subnet.text(address), obstacle);
+                }
+            }
+        }
+    }
+
+    private DnsListener open(InetAddress address) throws IOException {
+        StandardProtocolFamily family =
+                address.getAddress().length == 4 ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6;
+        InetSocketAddress place = new InetSocketAddress(address, port);
+        DatagramChannel datagrams = DatagramChannel.open(family);
+        boolean done = false;
+        try {
+            bind("udp", place, () -> datagrams.bind(place));
+            ServerSocketChannel connections = ServerSocketChannel.open(family);
+            try {
+                bind("tcp", place, () -> connections.bind(place, DnsListener.CONNECTIONS_MAX));
+                DnsListener listener = new DnsListener(datagrams, connections, new LanHandler(), executor);
+                done = true;
+                return listener;
+            } finally {
+                if (!done) {
+                    connections.close();
+                }
+            }
+        } finally {
+            if (!done) {
+                datagrams.close();
+            }
+        }
+    }
+
+    private interface Binding {
+        Object bind() throws IOException;
+    }
+
+    private static void bind(String protocol, InetSocketAddress place, Binding binding) throws IOException {
+        try {
+            var _ = binding.bind();
+        } catch (BindException e) {
+            throw new IOException(
+                    "port " + place.getPort() + "/" + protocol + " is in use by "
+                            + PortUserLookup.find(protocol, place).orElse("another process"),
+                    e);
+        }
+    }
+
+    private final class LanHandler implements DnsListener.Handler {
+        @Override
+        public boolean accepts(InetAddress client) {
+            boolean known = PRIVATE.stream().anyMatch(each -> each.contains(client))
+                    || clients.stream().anyMatch(each -> each.contains(client))
+                    || listeners.keySet().stream()
+                            .anyMatch(each -> each.getAddress().length == 16
+                                    && new Subnet(each, IPV6_NEIGHBOURS)
+                                            .network()
+                                            .contains(client));
+            if (!known && warned.compareAndSet(false, true)) {
+                LOG.warn(
+                        "lan dns: ignoring queries from {}, which is not on a private network; allow it with lan-clients",
+                        Subnet.text(client));
+            }
+            return known;
+        }
+
+        @Override
+        public byte @Nullable [] resolveLocally(DnsQuestion question, boolean datagram) {
+            if (question.type() == DnsQuestion.TYPE_PTR) {
+                return question.reverseLookupAddress()
+                        .flatMap(directory::name)
+                        .map(name -> question.pointerResponse(name + "." + domain, TTL_SECONDS, datagram))
+                        .orElse(null);
+            }
+            Optional<String> name = nameInDomain(question.name());
+            if (name.isEmpty()) {
+                return null;
+            }
+            Optional<List<InetAddress>> found = directory.addresses(
+                    name.get(), isBelowDomain(question.name()), question.type() == DnsQuestion.TYPE_AAAA ? 16 : 4);
+            if (found.isEmpty()) {
+                return null;
+            }
+            boolean forAddress = question.type() == DnsQuestion.TYPE_A || question.type() == DnsQuestion.TYPE_AAAA;
+            return forAddress && !found.get().isEmpty()
+                    ? question.addressResponse(found.get(), TTL_SECONDS, datagram)
+                    : question.negativeResponse(DnsQuestion.NO_ERROR, domain, TTL_SECONDS);
+        }
+
+        @Override
+        public byte[] forward(DnsQuestion question, InetAddress client, boolean datagram) {
+            List<InetSocketAddress> all = resolvers.get();
+            if (all.stream().anyMatch(each -> each.getAddress().equals(client)) && isInFlight(question)) {
+                // It asks what it is asked.
+                return question.emptyResponse(DnsQuestion.REFUSED);
+            }
+            List<DnsForwarder.Server> others = new ArrayList<>();
+            for (InetSocketAddress each : all) {
+                if (!isThis(each) && !directory.isServer(each.getAddress())) {
+                    others.add(new DnsForwarder.Server(each, NetworkNamespace.ofProcess()));
+                }
+            }
+            byte[] answer = forwardDeduplicated(question, others, datagram);
+            boolean negative = (answer[3] & 0xf) == DnsQuestion.NO_SUCH_NAME || others.isEmpty();
+            // A client would keep for hours that there is no such name, as the rest of the world says.
+            return negative && isBelowDomain(question.name())
+                    ? question.negativeResponse(DnsQuestion.NO_SUCH_NAME, domain, TTL_SECONDS)
+                    : answer;
+        }
+    }
+
+    private boolean isThis(InetSocketAddress server) {
+        return server.getPort() == port && listeners.containsKey(server.getAddress());
+    }
+
+    private static String subject(DnsQuestion question) {
+        return question.name() + " " + question.type() + " ";
+    }
+
+    private boolean isInFlight(DnsQuestion question) {
+        return inFlight.keySet().stream().anyMatch(each -> each.startsWith(subject(question)));
+    }
+
+    /** Forwards a query, or waits for the response to an identical one in flight. */
+    private byte[] forwardDeduplicated(DnsQuestion question, List<DnsForwarder.Server> others, boolean datagram) {
+        String key = subject(question) + question.key() + datagram;
+        CompletableFuture<byte[]> mine = new CompletableFuture<>();
+        CompletableFuture<byte[]> before = inFlight.putIfAbsent(key, mine);
+        try {
+            if (before != null) {
+                return question.withOriginalId(
+                        before.get(SAME_QUESTION_SECONDS, TimeUnit.SECONDS).clone());
+            }
+            byte[] answer = forwarder.forward(others, question, datagram);
+            mine.complete(answer);
+            return answer;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return question.emptyResponse(DnsQuestion.SERVER_FAILURE);
+        } catch (ExecutionException | TimeoutException e) {
+            return question.emptyResponse(DnsQuestion.SERVER_FAILURE);
+        } finally {
+            if (before == null) {
+                inFlight.remove(key, mine);
+                mine.cancel(false);
+            }
+        }
+    }
+
+    private boolean isBelowDomain(String name) {
+        return name.endsWith("." + domain);
+    }
+
+    /** Returns a name without the domain; one without any dot is meant to be in it. */
+    private Optional<String> nameInDomain(String name) {
+        if (isBelowDomain(name)) {
+            return Optional.of(name.substring(0, name.length() - domain.length() - 1));
+        }
+        return name.isEmpty() || name.indexOf('.') >= 0 || name.equals(domain) ? Optional.empty() : Optional.of(name);
+    }
+
+    private static void close(DnsListener listener) {
+        try {
+            listener.close();
+        } catch (IOException e) {
+            LOG.debug("lan dns: failed to close listener: {}", e.getMessage());
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        listeners.values().forEach(LanDnsServer::close);
+        listeners.clear();
+    }
+}

@@ -1,0 +1,121 @@
+package io.skep.network.kernel;
+
+import io.skep.linux.LinuxException;
+import io.skep.linux.LinuxFiles;
+import io.skep.linux.LinuxSockets;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Pings hosts with ICMP echo. The kernel replies regardless of the host's load and the state of its daemons.
+ *
+ * <p>Not thread-safe.
+ */
+public final class IcmpPinger implements Pinger {
+    private static final Logger LOG = LoggerFactory.getLogger(IcmpPinger.class);
+    private static final int REQUEST = 8;
+    private static final int REPLY = 0;
+    private static final int REQUEST_IPV6 = 128;
+    private static final int REPLY_IPV6 = (byte) 129;
+    private static final int HEADER_BYTES = 8;
+    private static final int RECEIVE_BYTES = 128;
+    private static final int NONE = -1;
+
+    private final NetworkNamespace host;
+
+    /** Is in each question and comes back, so that nobody else can answer. */
+    private final byte[] token = new byte[8];
+
+    private int four = NONE;
+    private int six = NONE;
+
+    public IcmpPinger(NetworkNamespace host) {
+        this.host = host;
+        new SecureRandom().nextBytes(token);
+    }
+
+    @Override
+    public void ping(InetAddress other) throws IOException {
+        byte[] address = other.getAddress();
+        boolean isSix = address.length == 16;
+        ByteBuffer message = ByteBuffer.allocate(HEADER_BYTES + token.length + address.length)
+                .put((byte) (isSix ? REQUEST_IPV6 : REQUEST))
+                .position(HEADER_BYTES)
+                .put(token)
+                .put(address);
+        if (!isSix) {
+            message.putShort(2, checksum(message.rewind()));
+        }
+        try {
+            LinuxSockets.sendTo(socket(isSix), other, message.array());
+        } catch (LinuxException e) {
+            // There may be no way to it just now.
+            LOG.debug("ping: failed to send to {}: {}", other, e.getMessage());
+        }
+    }
+
+    private int socket(boolean isSix) throws IOException {
+        if (isSix && six == NONE) {
+            six = host.run(() ->
+                    LinuxSockets.socket(LinuxSockets.AF_INET6, LinuxSockets.SOCK_RAW, LinuxSockets.IPPROTO_ICMPV6));
+        } else if (!isSix && four == NONE) {
+            four = host.run(() -> {
+                int socket =
+                        LinuxSockets.socket(LinuxSockets.AF_INET, LinuxSockets.SOCK_RAW, LinuxSockets.IPPROTO_ICMP);
+                LinuxSockets.setIcmpFilter(socket, REPLY);
+                return socket;
+            });
+        }
+        return isSix ? six : four;
+    }
+
+    private static short checksum(ByteBuffer message) {
+        int sum = 0;
+        while (message.remaining() > 1) {
+            sum += message.getShort() & 0xffff;
+        }
+        sum = (sum & 0xffff) + (sum >>> 16);
+        return (short) ~(sum + (sum >>> 16));
+    }
+
+    @Override
+    public List<InetAddress> replies() throws IOException {
+        List<InetAddress> answers = new ArrayList<>();
+        for (int socket : new int[] {four, six}) {
+            if (socket != NONE) {
+                for (var next = LinuxSockets.receiveNow(socket, RECEIVE_BYTES);
+                        next.isPresent();
+                        next = LinuxSockets.receiveNow(socket, RECEIVE_BYTES)) {
+                    byte[] packet = next.get();
+                    // An IPv4 packet comes with its header.
+                    int start = socket == four ? (packet[0] & 0xf) * 4 : 0;
+                    int data = start + HEADER_BYTES + token.length;
+                    if (packet.length > data
+                            && packet[start] == (socket == four ? REPLY : REPLY_IPV6)
+                            && Arrays.equals(packet, start + HEADER_BYTES, data, token, 0, token.length)) {
+                        answers.add(InetAddress.getByAddress(Arrays.copyOfRange(packet, data, packet.length)));
+                    }
+                }
+            }
+        }
+        return answers;
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (int socket : new int[] {four, six}) {
+            if (socket != NONE) {
+                LinuxFiles.close(socket);
+            }
+        }
+        four = NONE;
+        six = NONE;
+    }
+}

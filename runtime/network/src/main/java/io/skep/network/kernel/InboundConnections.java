@@ -1,0 +1,56 @@
+package io.skep.network.kernel;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Detects open TCP connections to the listening sockets of a network namespace. */
+public final class InboundConnections {
+    private static final List<Path> TABLES =
+            List.of(Path.of("/proc/thread-self/net/tcp"), Path.of("/proc/thread-self/net/tcp6"));
+    private static final int LISTEN = 10;
+
+    /** In all other states both sides have all that was sent: established, begun, and closed by one of them. */
+    private static final Set<Integer> OPEN = Set.of(1, 3, 4, 8, 9, 11);
+
+    private InboundConnections() {}
+
+    /** Whether any inbound connection can still carry data. */
+    public static boolean areOpen(NetworkNamespace namespace) throws IOException {
+        return areOpen(namespace.run(() -> {
+            List<String> lines = new ArrayList<>();
+            for (Path table : TABLES) {
+                if (Files.exists(table)) {
+                    lines.addAll(Files.readAllLines(table));
+                }
+            }
+            return lines;
+        }));
+    }
+
+    /** @param lines such as {@code 0: 00000000:0050 00000000:0000 0A ...} */
+    static boolean areOpen(List<String> lines) {
+        Set<String> served = new HashSet<>();
+        Set<String> open = new HashSet<>();
+        for (String line : lines) {
+            String[] fields = line.strip().split("\\s+", 5);
+            int colon = fields.length < 5 ? -1 : fields[1].indexOf(':');
+            if (colon < 0 || !fields[0].endsWith(":")) {
+                continue;
+            }
+            String port = fields[1].substring(colon);
+            int state = Integer.parseInt(fields[3], 16);
+            if (state == LISTEN) {
+                served.add(port);
+            } else if (OPEN.contains(state)) {
+                open.add(port);
+            }
+        }
+        open.retainAll(served);
+        return !open.isEmpty();
+    }
+}

@@ -1,0 +1,61 @@
+package io.skep.network.overlay;
+
+import io.skep.gossip.wire.EndpointRecord;
+import io.skep.network.kernel.Subnet;
+import io.skep.network.service.ServiceNetwork;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The service discovery data that a node gossips for a container on an overlay network while it is available.
+ *
+ * @param name container name
+ * @param names aliases of this container alone
+ * @param serviceName empty for a standalone container
+ * @param serviceId empty for a standalone container
+ * @param serviceNames aliases of the service
+ * @param virtualAddress the service's virtual IP on this network, or null for DNS round robin
+ * @param ports ingress ports; only on the ingress network
+ * @param gatewayBridgeAddress the container's address on the gateway bridge; only on the ingress network
+ */
+public record EndpointAnnouncement(
+        String name,
+        Set<String> names,
+        String serviceName,
+        String serviceId,
+        Set<String> serviceNames,
+        @Nullable InetAddress virtualAddress,
+        List<ServiceNetwork.Port> ports,
+        @Nullable InetAddress gatewayBridgeAddress) {
+    /** As Docker Engines write it. */
+    private static final String NO_ADDRESS = "<nil>";
+
+    public EndpointAnnouncement {
+        names = Set.copyOf(names);
+        serviceNames = Set.copyOf(serviceNames);
+        ports = List.copyOf(ports);
+    }
+
+    /** Returns the announcement of a standalone container. */
+    public static EndpointAnnouncement ofContainer(String name, Set<String> names) {
+        return new EndpointAnnouncement(name, names, "", "", Set.of(), null, List.of(), null);
+    }
+
+    /** Returns what nodes tell each other of it. */
+    EndpointRecord record(List<InetAddress> addresses) {
+        return EndpointRecord.newBuilder()
+                .setName(name)
+                .setServiceName(serviceName)
+                .setServiceId(serviceId)
+                .setVirtualIp(virtualAddress == null ? NO_ADDRESS : Subnet.text(virtualAddress))
+                .setEndpointIp(Subnet.text(addresses.getFirst()))
+                .addAllMoreEndpointIps(
+                        addresses.stream().skip(1).map(Subnet::text).toList())
+                .addAllIngressPorts(ServiceBindings.records(ports))
+                .addAllAliases(serviceNames.stream().sorted().toList())
+                .addAllTaskAliases(names.stream().sorted().toList())
+                .build();
+    }
+}

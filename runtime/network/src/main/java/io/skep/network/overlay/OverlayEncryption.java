@@ -1,0 +1,113 @@
+package io.skep.network.overlay;
+
+import io.skep.network.kernel.Ipsec;
+import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.NftablesComparison;
+import io.skep.network.kernel.Subnet;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps {@link Ipsec} in sync with this node's encrypted networks and their peers. IPsec is configured for a network
+ * before its VXLAN interface exists, and for a peer before the network learns of it, so nothing is sent in cleartext.
+ * Guarded by its owner.
+ */
+final class OverlayEncryption {
+    /** What encryption needs of each packet. */
+    private static final int BYTES = 26;
+
+    private final NetworkNamespace host;
+    private final Ipsec ipsec;
+
+    /** Is there while the kernel may have been told something, by this process or one before. */
+    private final Path used;
+
+    /** What the kernel has, and nothing else. */
+    private Ipsec.@Nullable Config told;
+
+    /** What the kernel has at least. */
+    private Ipsec.@Nullable Config applied;
+
+    OverlayEncryption(NetworkNamespace host, Path folder) {
+        this.host = host;
+        this.ipsec = new Ipsec(host);
+        this.used = folder.resolve("encrypted");
+    }
+
+    /** Returns the MTU of an encrypted network where others have this one; as on Docker Engines. */
+    static int mtu(int plain) {
+        return (plain - BYTES) & ~3;
+    }
+
+    /** Configures IPsec for a new encrypted network; fails if the kernel lacks ESP. */
+    void enable(OverlayNetwork network, NodeNetworkConfig config, int port, Collection<JoinedNetwork> networks)
+            throws IOException {
+        if (!Ipsec.isSupported(host)) {
+            throw new IOException("network " + network.name() + " is encrypted, but " + Ipsec.UNSUPPORTED);
+        }
+        apply(config, port, networks, false);
+    }
+
+    /** Configures IPsec for the current peers and keys, and deletes everything else. */
+    void update(NodeNetworkConfig config, int port, Collection<JoinedNetwork> networks) throws IOException {
+        apply(config, port, networks, true);
+    }
+
+    /** @param only whether the kernel knows all other nodes of these networks, so that the rest can go */
+    private void apply(NodeNetworkConfig config, int port, Collection<JoinedNetwork> networks, boolean only)
+            throws IOException {
+        List<JoinedNetwork> encrypted =
+                networks.stream().filter(each -> each.network.encrypted()).toList();
+        if (encrypted.isEmpty() && !Files.exists(used)) {
+            return;
+        }
+        Ipsec.Config wanted = wanted(config, port, encrypted);
+        if (only && wanted.equals(told)) {
+            return;
+        }
+        if (!Files.exists(used)) {
+            Files.createFile(used);
+        }
+        told = null;
+        ipsec.apply(wanted, only);
+        applied = wanted;
+        told = only ? wanted : null;
+        if (encrypted.isEmpty()) {
+            Files.delete(used);
+        }
+    }
+
+    private static Ipsec.Config wanted(NodeNetworkConfig config, int port, List<JoinedNetwork> encrypted)
+            throws IOException {
+        Set<InetAddress> nodes = new HashSet<>();
+        Set<Integer> identifiers = new HashSet<>();
+        for (JoinedNetwork each : encrypted) {
+            each.peers
+                    .values()
+                    .forEach(peer -> nodes.add(Subnet.address(peer.value().getTunnelEndpointIp())));
+            if (each.links != null) {
+                nodes.addAll(each.links.vteps());
+            }
+            each.network.segments().forEach(segment -> identifiers.add(segment.vni()));
+        }
+        nodes.remove(config.dataAddress());
+        if (config.ipsecKeys().isEmpty() && !encrypted.isEmpty()) {
+            throw new IOException("this node has received no IPsec keys from the managers");
+        }
+        return new Ipsec.Config(config.dataAddress(), port, Ipsec.primaryFirst(config.ipsecKeys()), nodes, identifiers);
+    }
+
+    /** Compares the kernel with the applied configuration. */
+    void compare(NftablesComparison comparison) throws IOException {
+        if (applied != null && !applied.vnis().isEmpty()) {
+            ipsec.compare(comparison, applied);
+        }
+    }
+}

@@ -1,0 +1,252 @@
+package io.skep.network.overlay;
+
+import static java.util.Objects.requireNonNull;
+
+import io.skep.gossip.Gossip;
+import io.skep.gossip.wire.EndpointRecord;
+import io.skep.gossip.wire.PeerRecord;
+import io.skep.gossip.wire.PortConfig;
+import io.skep.network.kernel.Subnet;
+import io.skep.network.overlay.JoinedNetwork.RemoteEntry;
+import io.skep.network.service.ServiceNetwork;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives the backends of virtual IPs and the tasks behind ingress ports from endpoint records, and passes them to
+ * {@link ServiceNetwork}. Guarded by its owner.
+ */
+final class ServiceBindings {
+    private final ServiceNetwork services;
+
+    /**
+     * Names of the nodes that run Skep, also of those that are gone: what one has said is judged after it, and before
+     * it is heard again. A name stays with the data of one daemon.
+     */
+    private final Set<String> skepNodes = new HashSet<>();
+
+    private Map<String, Gossip.Member> members = Map.of();
+
+    /** Hosts of others that do not answer at the moment. */
+    private Set<InetAddress> unreachable = Set.of();
+
+    ServiceBindings(ServiceNetwork services) {
+        this.services = services;
+    }
+
+    /** A record is new, another one or gone. */
+    void changed(JoinedNetwork joined, @Nullable EndpointRecord before, @Nullable EndpointRecord after) {
+        for (EndpointRecord each : new EndpointRecord[] {before, after}) {
+            if (each == null || each.getServiceId().isEmpty()) {
+                continue;
+            }
+            if (joined.network.ingress()) {
+                publish(joined, each.getServiceId());
+            } else {
+                OverlayDnsRecords.backends(joined.network, each)
+                        .keySet()
+                        .forEach(address -> updateVip(joined, address));
+            }
+        }
+    }
+
+    private void updateVip(JoinedNetwork joined, InetAddress virtual) {
+        Map<String, EndpointRecord> behind = new HashMap<>();
+        Map<String, InetAddress> addresses = new HashMap<>();
+        joined.forEachRecord((endpoint, record) -> {
+            InetAddress task =
+                    OverlayDnsRecords.backends(joined.network, record).get(virtual);
+            if (task != null) {
+                behind.put(endpoint, record);
+                addresses.put(endpoint, task);
+            }
+        });
+        if (behind.isEmpty()) {
+            services.removeService(joined.network.id(), virtual);
+            return;
+        }
+        Set<String> ready = ready(joined, behind);
+        List<ServiceNetwork.Backend> backends = new ArrayList<>();
+        addresses.forEach((endpoint, task) -> backends.add(new ServiceNetwork.Backend(task, ready.contains(endpoint))));
+        services.putService(joined.network.id(), virtual, backends);
+    }
+
+    /**
+     * Returns the tasks that get new connections: those that are not draining, on reachable hosts with a running
+     * daemon. If there are none, orphaned tasks are used. If no host is reachable, all are used, because this node may
+     * be the isolated one.
+     */
+    private Set<String> ready(JoinedNetwork joined, Map<String, EndpointRecord> tasks) {
+        Set<String> enabled = new HashSet<>();
+        tasks.forEach((endpoint, record) -> {
+            if (!record.getServiceDisabled()) {
+                enabled.add(endpoint);
+            }
+        });
+        Set<String> answering = new HashSet<>(enabled);
+        answering.removeIf(endpoint -> isOn(joined, endpoint, unreachable));
+        Set<String> attended = new HashSet<>(answering);
+        attended.removeIf(joined::isOrphaned);
+        return !attended.isEmpty() ? attended : answering.isEmpty() ? enabled : answering;
+    }
+
+    private static boolean isOn(JoinedNetwork joined, String endpoint, Set<InetAddress> hosts) {
+        return !hosts.isEmpty() && joined.host(endpoint).filter(hosts::contains).isPresent();
+    }
+
+    /** Updates the unreachable hosts: disables their tasks, and re-enables those of recovered hosts. */
+    void setUnreachable(Set<InetAddress> now, Collection<JoinedNetwork> networks) {
+        Set<InetAddress> changed = new HashSet<>(now);
+        changed.addAll(unreachable);
+        changed.removeIf(each -> now.contains(each) && unreachable.contains(each));
+        unreachable = now;
+        for (JoinedNetwork joined : networks) {
+            Set<EndpointRecord> concerned = new HashSet<>();
+            Set<InetAddress> unanswered = new HashSet<>();
+            joined.forEachRecord((endpoint, record) -> {
+                if (isOn(joined, endpoint, changed)) {
+                    concerned.add(record);
+                    if (isOn(joined, endpoint, now)) {
+                        unanswered.addAll(OverlayDnsRecords.addresses(record));
+                    }
+                }
+            });
+            if (joined.network.ingress()) {
+                concerned.stream().map(EndpointRecord::getServiceId).distinct().forEach(id -> publish(joined, id));
+            } else {
+                concerned.stream()
+                        .flatMap(each -> OverlayDnsRecords.backends(joined.network, each).keySet().stream())
+                        .distinct()
+                        .forEach(each -> updateVip(joined, each));
+            }
+            if (!unanswered.isEmpty()) {
+                services.markUnreachable(joined.network.ingress() ? null : joined.network.id(), unanswered);
+            }
+        }
+    }
+
+    /** The network is no longer on this node, or other nodes are no longer heard. */
+    void left(JoinedNetwork joined) {
+        Set<InetAddress> addresses = new HashSet<>();
+        Set<String> ids = new HashSet<>();
+        for (EndpointRecord record : joined.allRecords()) {
+            addresses.addAll(OverlayDnsRecords.backends(joined.network, record).keySet());
+            ids.add(record.getServiceId());
+        }
+        if (joined.network.ingress()) {
+            ids.stream().filter(id -> !id.isEmpty()).forEach(services::unpublish);
+        } else {
+            addresses.forEach(each -> services.removeService(joined.network.id(), each));
+        }
+    }
+
+    // ---- published ports
+
+    void members(Map<String, Gossip.Member> byName, @Nullable JoinedNetwork ingress) {
+        members = Map.copyOf(byName);
+        byName.values().stream()
+                .filter(Gossip.Member::isSkep)
+                .map(Gossip.Member::name)
+                .forEach(skepNodes::add);
+        if (ingress != null) {
+            peersChanged(ingress);
+        }
+    }
+
+    /** Republishes all services after the members or their ingress endpoints have changed. */
+    void peersChanged(JoinedNetwork ingress) {
+        Map<InetAddress, InetAddress> ends = new HashMap<>();
+        for (RemoteEntry<PeerRecord> peer : ingress.peers.values()) {
+            if (runsSkep(peer)) {
+                Gossip.Member member = members.get(peer.owner());
+                OverlayDnsRecords.address(peer.value().getTunnelEndpointIp())
+                        .ifPresent(end -> ends.put(end, member == null ? end : member.address()));
+            }
+        }
+        services.peers(ends);
+        Set<String> ids = new HashSet<>();
+        ingress.allRecords().forEach(each -> ids.add(each.getServiceId()));
+        ids.remove("");
+        ids.forEach(id -> publish(ingress, id));
+    }
+
+    private boolean runsSkep(RemoteEntry<?> told) {
+        return told.orphaned() || runsSkep(told.owner());
+    }
+
+    /** The members of gossip by name, this node too. */
+    Map<String, Gossip.Member> members() {
+        return members;
+    }
+
+    boolean runsSkep(String owner) {
+        return skepNodes.contains(owner);
+    }
+
+    private void publish(JoinedNetwork ingress, String serviceId) {
+        Map<String, EndpointRecord> behind = new HashMap<>();
+        Map<String, ServiceNetwork.Location> places = new HashMap<>();
+        ingress.forEachRecord((endpoint, record) -> {
+            if (record.getServiceId().equals(serviceId)
+                    && OverlayDnsRecords.address(record.getEndpointIp()).isPresent()) {
+                locate(ingress, endpoint).ifPresent(at -> {
+                    behind.put(endpoint, record);
+                    places.put(endpoint, at);
+                });
+            }
+        });
+        if (behind.isEmpty()) {
+            services.unpublish(serviceId);
+            return;
+        }
+        Set<String> ready = ready(ingress, behind);
+        Map<InetAddress, ServiceNetwork.Task> tasks = new HashMap<>();
+        places.forEach((endpoint, at) -> {
+            InetAddress address =
+                    Subnet.address(requireNonNull(behind.get(endpoint)).getEndpointIp());
+            tasks.put(address, new ServiceNetwork.Task(address, ready.contains(endpoint), at));
+        });
+        EndpointRecord any = behind.values().iterator().next();
+        services.publish(serviceId, any.getServiceName(), ports(any), tasks.values());
+    }
+
+    /** Returns where a task is, or nothing until it is known how it is reached. */
+    private Optional<ServiceNetwork.Location> locate(JoinedNetwork ingress, String endpoint) {
+        RemoteEntry<EndpointRecord> told = ingress.records.get(endpoint);
+        if (told == null) {
+            return Optional.ofNullable(ingress.gatewayBridgeAddresses.get(endpoint))
+                    .map(ServiceNetwork.Location.Local::new);
+        }
+        return runsSkep(told)
+                ? ingress.host(endpoint).map(ServiceNetwork.Location.SkepNode::new)
+                : Optional.of(new ServiceNetwork.Location.DockerNode());
+    }
+
+    private static List<ServiceNetwork.Port> ports(EndpointRecord record) {
+        return record.getIngressPortsList().stream()
+                .map(each -> new ServiceNetwork.Port(
+                        each.getProtocol().name().toLowerCase(Locale.ROOT),
+                        each.getPublishedPort(),
+                        each.getTargetPort()))
+                .toList();
+    }
+
+    static List<PortConfig> records(List<ServiceNetwork.Port> ports) {
+        return ports.stream()
+                .map(each -> PortConfig.newBuilder()
+                        .setProtocol(PortConfig.Protocol.valueOf(each.protocol().toUpperCase(Locale.ROOT)))
+                        .setPublishedPort(each.published())
+                        .setTargetPort(each.target())
+                        .build())
+                .toList();
+    }
+}

@@ -1,0 +1,191 @@
+package io.skep.network.dns;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.network.kernel.PortUserLookup;
+import io.skep.network.kernel.Subnet;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests the LAN DNS server on loopback addresses. */
+@Timeout(60)
+final class LanDnsServerTest {
+    private static final InetAddress HERE = Subnet.address("127.0.0.1");
+    private static final byte[] ELSEWHERE = {(byte) 192, 0, 2, 7};
+
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final List<InetSocketAddress> resolvers = new ArrayList<>();
+    private int port;
+    private LanDnsServer server;
+
+    @BeforeEach
+    void start() throws IOException {
+        try (DatagramSocket free = new DatagramSocket(0, HERE)) {
+            port = free.getLocalPort();
+        }
+        server = new LanDnsServer("home", List.of(), () -> resolvers, executor, port);
+        server.setZone(new LanDnsZone(
+                List.of(new LanDnsZone.Node("ant", List.of(Subnet.address("192.168.1.11")), true, true, true)),
+                List.of(),
+                List.of()));
+        server.listen(List.of(HERE));
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+        executor.shutdownNow();
+    }
+
+    private static byte[] question(String name, int type) {
+        ByteBuffer message = ByteBuffer.allocate(512);
+        message.put(new byte[] {7, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0});
+        for (String label : name.split("\\.", -1)) {
+            message.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
+        }
+        message.put(new byte[] {0, 0, (byte) type, 0, 1});
+        return Arrays.copyOf(message.array(), message.position());
+    }
+
+    private byte[] ask(String name, int type) throws IOException {
+        try (DatagramSocket client = new DatagramSocket(0, HERE)) {
+            client.setSoTimeout(30_000);
+            byte[] question = question(name, type);
+            client.send(new DatagramPacket(question, question.length, HERE, port));
+            DatagramPacket answer = new DatagramPacket(new byte[512], 512);
+            client.receive(answer);
+            return Arrays.copyOf(answer.getData(), answer.getLength());
+        }
+    }
+
+    private static int code(byte[] answer) {
+        return answer[3] & 0xf;
+    }
+
+    /** Answers each question with one address, or that there is no such name. */
+    private DatagramSocket resolver(AtomicInteger asked) throws IOException {
+        DatagramSocket socket = new DatagramSocket(0, HERE);
+        resolvers.add(new InetSocketAddress(HERE, socket.getLocalPort()));
+        executor.execute(() -> {
+            DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+            try {
+                while (true) {
+                    socket.receive(packet);
+                    asked.incrementAndGet();
+                    DnsQuestion question = DnsQuestion.parse(Arrays.copyOf(packet.getData(), packet.getLength()))
+                            .orElseThrow();
+                    byte[] answer = question.name().startsWith("www")
+                            ? question.addressResponse(List.of(InetAddress.getByAddress(ELSEWHERE)), 3600, true)
+                            : question.emptyResponse(DnsQuestion.NO_SUCH_NAME);
+                    socket.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
+                }
+            } catch (IOException e) {
+                // The test is over.
+            }
+        });
+        return socket;
+    }
+
+    @Test
+    void resolvesNodeWithAndWithoutDomain() throws IOException {
+        assertThat(ask("ant.home", DnsQuestion.TYPE_A)).endsWith(0, 5, 0, 4, 192, 168, 1, 11);
+        assertThat(ask("Ant", DnsQuestion.TYPE_A)).endsWith(192, 168, 1, 11);
+        byte[] six = ask("ant.home", DnsQuestion.TYPE_AAAA);
+        assertThat(code(six)).isEqualTo(DnsQuestion.NO_ERROR);
+        assertThat(six).as("says for how long that may be kept").endsWith(0, 0, 0, 5);
+        assertThat(new String(ask("11.1.168.192.in-addr.arpa", DnsQuestion.TYPE_PTR), StandardCharsets.ISO_8859_1))
+                .endsWith("\3ant\4home\0");
+    }
+
+    @Test
+    void servesSameResponseOverTcp() throws IOException {
+        try (Socket client = new Socket(HERE, port)) {
+            byte[] question = question("ant.home", DnsQuestion.TYPE_A);
+            client.getOutputStream()
+                    .write(ByteBuffer.allocate(question.length + 2)
+                            .putShort((short) question.length)
+                            .put(question)
+                            .array());
+            DataInputStream in = new DataInputStream(client.getInputStream());
+            assertThat(in.readNBytes(in.readUnsignedShort())).endsWith(192, 168, 1, 11);
+        }
+    }
+
+    @Test
+    void forwardsOtherNamesUpstream() throws IOException {
+        AtomicInteger asked = new AtomicInteger();
+        try (DatagramSocket _ = resolver(asked)) {
+            assertThat(ask("www.example.org", DnsQuestion.TYPE_A)).endsWith(ELSEWHERE);
+            assertThat(ask("www.home", DnsQuestion.TYPE_A)).endsWith(ELSEWHERE);
+            byte[] nothing = ask("new.home", DnsQuestion.TYPE_A);
+            assertThat(code(nothing)).isEqualTo(DnsQuestion.NO_SUCH_NAME);
+            assertThat(nothing).as("it may be there soon").endsWith(0, 0, 0, 5);
+            assertThat(asked).hasValue(3);
+        }
+    }
+
+    @Test
+    void preventsForwardingLoops() throws IOException {
+        resolvers.add(new InetSocketAddress(HERE, port));
+        assertThat(code(ask("www.example.org", DnsQuestion.TYPE_A)))
+                .as("the server itself is the only resolver")
+                .isEqualTo(DnsQuestion.SERVER_FAILURE);
+        resolvers.clear();
+        AtomicInteger passed = new AtomicInteger();
+        try (DatagramSocket circle = new DatagramSocket(0, HERE)) {
+            resolvers.add(new InetSocketAddress(HERE, circle.getLocalPort()));
+            executor.execute(() -> {
+                try {
+                    DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+                    circle.receive(packet);
+                    passed.incrementAndGet();
+                    byte[] answer = ask("www.example.org", DnsQuestion.TYPE_A);
+                    answer[0] = packet.getData()[0];
+                    answer[1] = packet.getData()[1];
+                    circle.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
+                } catch (IOException e) {
+                    // The test is over.
+                }
+            });
+            assertThat(code(ask("www.example.org", DnsQuestion.TYPE_A))).isEqualTo(DnsQuestion.SERVER_FAILURE);
+        }
+        assertThat(passed).hasValue(1);
+    }
+
+    @Test
+    void namesProcessThatUsesPort() throws IOException {
+        Optional<String> holder = PortUserLookup.find("udp", new InetSocketAddress(HERE, port));
+        assertThat(holder).contains("a container or service on this node that publishes it");
+        server.listen(List.of());
+        assertThat(PortUserLookup.find("udp", new InetSocketAddress(HERE, port)))
+                .isEmpty();
+        Process other = new ProcessBuilder("busybox", "httpd", "-f", "-p", "127.0.0.1:" + port).start();
+        try {
+            Optional<String> found = Optional.empty();
+            while (found.isEmpty() && other.isAlive()) {
+                found = PortUserLookup.find("tcp", new InetSocketAddress(HERE, port));
+            }
+            assertThat(found).contains("busybox (process " + other.pid() + ")");
+        } finally {
+            other.destroyForcibly();
+        }
+    }
+}

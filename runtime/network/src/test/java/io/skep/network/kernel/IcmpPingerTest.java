@@ -1,0 +1,45 @@
+package io.skep.network.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(20)
+final class IcmpPingerTest {
+    @TempDir
+    private Path folder;
+
+    @Test
+    void pingsOverIpv4AndIpv6() throws IOException {
+        Path file = folder.resolve("host");
+        NetworkNamespace host = NetworkNamespace.create(file);
+        InetAddress four = Subnet.address("127.0.0.7");
+        InetAddress six = Subnet.address("::1");
+        InetAddress nobody = Subnet.address("192.0.2.1");
+        try (IcmpPinger echo = new IcmpPinger(host)) {
+            var _ = NamespaceCommands.run(host, "", "ip", "link", "set", "lo", "up");
+            assertThat(echo.replies()).isEmpty();
+            for (InetAddress each : List.of(nobody, four, six)) {
+                echo.ping(each);
+            }
+            Set<InetAddress> answers = new HashSet<>();
+            while (answers.size() < 2) {
+                answers.addAll(echo.replies());
+                LockSupport.parkNanos(1_000_000);
+            }
+            assertThat(answers).containsExactlyInAnyOrder(four, six);
+            assertThat(echo.replies()).isEmpty();
+        } finally {
+            NetworkNamespace.delete(file);
+        }
+    }
+}

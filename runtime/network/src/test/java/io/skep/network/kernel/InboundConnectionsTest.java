@@ -1,0 +1,40 @@
+package io.skep.network.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(20)
+final class InboundConnectionsTest {
+    @TempDir
+    private Path folder;
+
+    @Test
+    void onlyConnectionsWithAListenerCount() throws IOException {
+        Path file = folder.resolve("host");
+        NetworkNamespace host = NetworkNamespace.create(file);
+        InetAddress loopback = Subnet.address("127.0.0.1");
+        try {
+            assertThat(InboundConnections.areOpen(host)).isFalse();
+            ServerSocket server = host.run(() -> new ServerSocket(0, 10, loopback));
+            assertThat(InboundConnections.areOpen(host)).isFalse();
+            Socket client = host.run(() -> new Socket(loopback, server.getLocalPort()));
+            Socket accepted = server.accept();
+            assertThat(InboundConnections.areOpen(host)).isTrue();
+            server.close();
+            // What is left is like a connection of the container to somebody else.
+            assertThat(InboundConnections.areOpen(host)).isFalse();
+            accepted.close();
+            client.close();
+        } finally {
+            NetworkNamespace.delete(file);
+        }
+    }
+}

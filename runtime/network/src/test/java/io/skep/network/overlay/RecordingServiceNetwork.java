@@ -1,0 +1,104 @@
+package io.skep.network.overlay;
+
+import io.skep.network.kernel.NftablesComparison;
+import io.skep.network.service.ServiceNetwork;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** A fake service load balancer that records its desired state. */
+final class RecordingServiceNetwork implements ServiceNetwork {
+    final Map<InetAddress, Set<Backend>> backends = new ConcurrentHashMap<>();
+    final Map<String, Set<Task>> published = new ConcurrentHashMap<>();
+    final Set<String> attached = ConcurrentHashMap.newKeySet();
+    final Set<InetAddress> silent = ConcurrentHashMap.newKeySet();
+    volatile Set<InetAddress> peers = Set.of();
+    volatile boolean inIngress;
+
+    /** Whether the kernel takes its time. */
+    boolean isBusy;
+
+    private final List<Runnable> waiting = new ArrayList<>();
+
+    @Override
+    public void attach(String container, Attachment attachment) {
+        attached.add(container);
+    }
+
+    @Override
+    public void detach(String container) {
+        attached.remove(container);
+    }
+
+    @Override
+    public void putService(String network, InetAddress address, Collection<Backend> behind) {
+        backends.put(address, new HashSet<>(behind));
+    }
+
+    @Override
+    public void removeService(String network, InetAddress address) {
+        backends.remove(address);
+    }
+
+    @Override
+    public void joinIngress(Ingress ingress) {
+        inIngress = true;
+    }
+
+    @Override
+    public void leaveIngress() {
+        inIngress = false;
+    }
+
+    @Override
+    public void peers(Map<InetAddress, InetAddress> advertised) {
+        peers = Set.copyOf(advertised.keySet());
+    }
+
+    @Override
+    public void publish(String service, String name, List<Port> ports, Collection<Task> tasks) {
+        published.put(service, new HashSet<>(tasks));
+    }
+
+    @Override
+    public void unpublish(String service) {
+        published.remove(service);
+    }
+
+    @Override
+    public void compare(NftablesComparison comparison) {
+        // It has nothing in the kernel.
+    }
+
+    @Override
+    public void markUnreachable(@Nullable String network, Set<InetAddress> tasks) {
+        silent.addAll(tasks);
+    }
+
+    @Override
+    public void whenApplied(Runnable work) {
+        if (isBusy) {
+            waiting.add(work);
+        } else {
+            work.run();
+        }
+    }
+
+    /** Does what waited. */
+    void finish() {
+        isBusy = false;
+        waiting.forEach(Runnable::run);
+        waiting.clear();
+    }
+
+    @Override
+    public void close() {
+        // What was told stays to be looked at.
+    }
+}

@@ -1,0 +1,194 @@
+package io.skep.api;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.skep.api.http.Call;
+import io.skep.api.http.DuplexStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A hijacked HTTP connection: a raw byte stream in both directions, each of which can be closed separately.
+ *
+ * <p>Client input is queued, and reading pauses at {@value #QUEUE_BYTES_MAX} queued bytes. Writes block until the
+ * connection accepts the bytes, so a slow client slows the writer. The event loop calls {@link #received},
+ * {@link #drained}, {@link #inputEnded} and {@link #end}; any thread may call the other methods.
+ */
+final class HijackedConnection implements DuplexStream {
+    private static final int QUEUE_BYTES_MAX = 256 << 10;
+    private static final int TRICKLE_BYTES = 32 << 10;
+    private static final int TRICKLE_COUNT_MIN = 8;
+    private static final long GATHER_NANOS = 3_000_000;
+
+    private final Channel channel;
+    private final ResponseWriter outgoing;
+    private final HttpHeaders request;
+    private final Map<String, String> headers;
+    private final CountDownLatch begun = new CountDownLatch(1);
+    private final Deque<byte[]> queue = new ArrayDeque<>();
+    private int queuedBytes;
+    private int drainedBytes;
+    private long drainedNanos;
+    private int trickleCount;
+    private boolean inputEnded;
+    private boolean ended;
+
+    /**
+     * Takes a connection over.
+     *
+     * @param request headers of the request; a client that asked for an upgrade in HTTP's words gets an answer in them
+     * @param headers of the answer
+     */
+    HijackedConnection(Channel channel, HttpHeaders request, Map<String, String> headers) {
+        this.channel = channel;
+        this.outgoing = new ResponseWriter(channel);
+        this.request = request;
+        this.headers = headers;
+    }
+
+    @Override
+    public void begin(String contentType) {
+        boolean upgrade = request.contains(HttpHeaderNames.UPGRADE);
+        boolean webSocket = Call.isWebSocket(request);
+        StringBuilder head = new StringBuilder(upgrade ? "HTTP/1.1 101 UPGRADED\r\n" : "HTTP/1.1 200 OK\r\n");
+        if (webSocket) {
+            head.append("Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ")
+                    .append(WebSocketFrames.accept(request.get(HttpHeaderNames.SEC_WEBSOCKET_KEY)))
+                    .append("\r\n");
+        } else {
+            // Clients that do not upgrade know one type alone.
+            head.append("Content-Type: ")
+                    .append(upgrade ? contentType : "application/vnd.docker.raw-stream")
+                    .append("\r\n");
+            if (upgrade) {
+                head.append("Connection: Upgrade\r\nUpgrade: ")
+                        .append(isHttp2(request) ? "h2c" : "tcp")
+                        .append("\r\n");
+            }
+        }
+        headers.forEach(
+                (name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
+        // In one go, so that the client's first frame finds who reads it.
+        channel.eventLoop().execute(() -> {
+            var _ = channel.writeAndFlush(
+                    Unpooled.copiedBuffer(head.append("\r\n").toString(), StandardCharsets.US_ASCII));
+            if (webSocket) {
+                WebSocketFrames.addBefore(
+                        channel.pipeline(),
+                        channel.pipeline().context(HttpConnection.class).name());
+            }
+            begun.countDown();
+        });
+    }
+
+    /** Whether a client wants to go on with a fresh connection of HTTP/2. */
+    static boolean isHttp2(HttpHeaders request) {
+        return request.containsValue(HttpHeaderNames.UPGRADE, "h2c", true);
+    }
+
+    boolean hasBegun() {
+        return begun.getCount() == 0;
+    }
+
+    @Override
+    public void write(byte[] piece) throws IOException, InterruptedException {
+        if (piece.length == 0) {
+            return;
+        }
+        begun.await();
+        expectAnswer();
+        outgoing.write(Unpooled.wrappedBuffer(piece));
+    }
+
+    @Override
+    public synchronized byte @Nullable [] read() throws IOException, InterruptedException {
+        while (queue.isEmpty() && !inputEnded && !ended) {
+            wait();
+        }
+        byte[] piece = queue.poll();
+        if (piece == null) {
+            if (!inputEnded) {
+                throw new IOException("client disconnected");
+            }
+            return null;
+        }
+        if (queuedBytes >= QUEUE_BYTES_MAX && queuedBytes - piece.length < QUEUE_BYTES_MAX) {
+            channel.config().setAutoRead(true);
+        }
+        queuedBytes -= piece.length;
+        return piece;
+    }
+
+    synchronized void received(ByteBuf bytes) {
+        byte[] piece = new byte[bytes.readableBytes()];
+        bytes.readBytes(piece);
+        queue.add(piece);
+        queuedBytes += piece.length;
+        drainedBytes += piece.length;
+        if (queuedBytes >= QUEUE_BYTES_MAX) {
+            channel.config().setAutoRead(false);
+        }
+        notifyAll();
+    }
+
+    /**
+     * Says that all was read that had come. A client of the builder writes the name of each file by itself, and to wake
+     * three threads for each costs more than the file does: in such a trickle, reading pauses to let some gather.
+     */
+    synchronized void drained() {
+        long nowNanos = System.nanoTime();
+        boolean trickles = drainedBytes < TRICKLE_BYTES && nowNanos - drainedNanos < 2 * GATHER_NANOS;
+        trickleCount = trickles ? trickleCount + 1 : 0;
+        drainedBytes = 0;
+        drainedNanos = nowNanos;
+        if (trickleCount >= TRICKLE_COUNT_MIN
+                && isHttp2(request)
+                && channel.config().isAutoRead()) {
+            channel.config().setAutoRead(false);
+            var _ = channel.eventLoop().schedule(this::resume, GATHER_NANOS, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private synchronized void expectAnswer() {
+        if (trickleCount >= TRICKLE_COUNT_MIN) {
+            resume();
+        }
+        trickleCount = 0;
+    }
+
+    private synchronized void resume() {
+        channel.config().setAutoRead(queuedBytes < QUEUE_BYTES_MAX);
+    }
+
+    synchronized void inputEnded() {
+        inputEnded = true;
+        notifyAll();
+        if (isHttp2(request)) {
+            // It has no half-closed connections, and nobody may be reading who would notice.
+            var _ = channel.close();
+        }
+    }
+
+    @Override
+    public void onEnd(Runnable action) {
+        outgoing.onEnd(action);
+    }
+
+    /** The client is gone, or the server stops. */
+    void end() {
+        synchronized (this) {
+            ended = true;
+            notifyAll();
+        }
+        outgoing.end();
+    }
+}

@@ -1,0 +1,190 @@
+package io.skep.api;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.stub.BlockingClientCall;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.skep.api.backend.EngineProvider;
+import io.skep.api.backend.SwarmNode;
+import io.skep.api.distribution.RegistryReplicationEndpoints;
+import io.skep.api.engine.BuildEndpoints;
+import io.skep.api.engine.ContainerList;
+import io.skep.api.http.DuplexStream;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.api.remote.NodeCallInput;
+import io.skep.api.remote.NodeCallStream;
+import io.skep.api.remote.PeerBlobEndpoint;
+import io.skep.engine.Engine;
+import io.skep.wire.NodeAnswer;
+import io.skep.wire.NodeCallHeader;
+import io.skep.wire.NodeRequest;
+import java.io.IOException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the requests that managers forward to this node: the per-container endpoints and the container list, as on the
+ * local socket, and also image blobs and builds for this node's platform.
+ *
+ * <p>The manager that received the request has already authorized it. Registry requests from other nodes arrive the
+ * same way and can reach only the registry.
+ */
+public final class NodeCallHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeCallHandler.class);
+
+    private final Router forManagers = new Router();
+    private final EngineProvider engineProvider;
+
+    /**
+     * Makes what answers.
+     *
+     * @param engine runs the containers; null on a node without any
+     */
+    public NodeCallHandler(@Nullable Engine engine) {
+        engineProvider = new EngineProvider(engine);
+        Routes.addContainers(forManagers, engineProvider);
+        new ContainerList(engineProvider).addTo(forManagers);
+        new PeerBlobEndpoint(engineProvider).addTo(forManagers);
+        new BuildEndpoints(engineProvider, null).addBuildKitEndpoints(forManagers);
+        new RegistryReplicationEndpoints(engineProvider).addTo(forManagers);
+    }
+
+    /**
+     * Answers one call; returns when it is over.
+     *
+     * @param callId of the call that waits
+     */
+    public void handle(SwarmNode self, String callId, BlockingClientCall<NodeAnswer, NodeRequest> call) {
+        NodeCallStream<NodeAnswer, NodeRequest> messages = new NodeCallStream<>(call);
+        try {
+            messages.write(NodeAnswer.newBuilder().setCallId(callId).build());
+            NodeRequest first = messages.read();
+            if (first != null) {
+                NodeCallInput input = new NodeCallInput(messages, first);
+                String client = first.getRegistryClientId();
+                handle(
+                        client.isEmpty() ? forManagers : Routes.registryFor(client, self, engineProvider),
+                        first,
+                        input,
+                        messages);
+                messages.write(NodeAnswer.newBuilder().setEnd(true).build());
+                messages.halfClose();
+                // To hang up here would cut off what is on its way.
+                input.awaitEnd();
+            }
+        } catch (IOException e) {
+            LOG.debug("api: forwarded request ended: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            messages.cancel();
+        }
+    }
+
+    private static void handle(
+            Router router, NodeRequest first, NodeCallInput input, NodeCallStream<NodeAnswer, NodeRequest> messages)
+            throws IOException, InterruptedException {
+        String method = first.getMethod();
+        HttpHeaders headers = new DefaultHttpHeaders();
+        first.getHeadersList().forEach(header -> headers.add(header.getName(), header.getValue()));
+        Stream stream = new Stream(messages, input);
+        Reply reply = router.inputMode(method, first.getUri()) == Router.InputMode.STREAMED
+                ? router.handle(method, first.getUri(), headers, input)
+                : router.handle(method, first.getUri(), headers, input.readBody());
+        if (reply instanceof Reply.Hijacked(Reply.HijackHandler body)) {
+            try {
+                input.skipBodyEnd();
+                body.serve(stream);
+            } catch (Throwable e) {
+                if (stream.begun) {
+                    LOG.debug("api: {} {} ended", method, first.getUri(), e);
+                } else {
+                    reply = router.errorReply(method, first.getUri(), e);
+                }
+            }
+        }
+        LOG.debug("api: forwarded request {} {} {}", method, first.getUri(), reply.status());
+        switch (reply) {
+            case Reply.Buffered whole -> {
+                messages.write(head(whole.status(), whole.contentType(), whole.headers()));
+                stream.write(whole.body());
+            }
+            case Reply.Streamed streamed -> {
+                messages.write(head(streamed.status(), streamed.contentType(), streamed.headers()).toBuilder()
+                        .setStreamed(true)
+                        .build());
+                streamed.body().writeTo(stream);
+            }
+            case Reply.Hijacked _ -> {
+                // It has said all by itself.
+            }
+        }
+    }
+
+    private static NodeAnswer head(int status, String contentType, Map<String, String> headers) {
+        NodeAnswer.Builder head = NodeAnswer.newBuilder().setStatus(status).setContentType(contentType);
+        headers.forEach((name, value) ->
+                head.addHeaders(NodeCallHeader.newBuilder().setName(name).setValue(value)));
+        return head.build();
+    }
+
+    /** The response stream of a forwarded request and, if the connection is hijacked, the client's input. */
+    private static final class Stream implements DuplexStream {
+        private final NodeCallStream<NodeAnswer, NodeRequest> messages;
+        private final NodeCallInput input;
+        private volatile boolean begun;
+
+        Stream(NodeCallStream<NodeAnswer, NodeRequest> messages, NodeCallInput input) {
+            this.messages = messages;
+            this.input = input;
+        }
+
+        @Override
+        public void begin(String contentType) {
+            begun = true;
+            try {
+                write(NodeAnswer.newBuilder()
+                        .setStatus(101)
+                        .setContentType(contentType)
+                        .build());
+            } catch (IOException e) {
+                // Whoever reads or writes next hears of it.
+                LOG.debug("api: manager disconnected before the stream started: {}", e.getMessage());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+
+        /** Outputs and errors of a container come from two threads. */
+        private synchronized void write(NodeAnswer message) throws IOException, InterruptedException {
+            messages.write(message);
+        }
+
+        @Override
+        public void write(byte[] piece) throws IOException, InterruptedException {
+            write(UnsafeByteOperations.unsafeWrap(piece));
+        }
+
+        private void write(ByteString bytes) throws IOException, InterruptedException {
+            for (int from = 0; from < bytes.size(); from += NodeCallStream.CHUNK_BYTES_MAX) {
+                ByteString piece = bytes.substring(from, Math.min(bytes.size(), from + NodeCallStream.CHUNK_BYTES_MAX));
+                write(NodeAnswer.newBuilder().setData(piece).build());
+            }
+        }
+
+        @Override
+        public byte @Nullable [] read() throws IOException, InterruptedException {
+            ByteString piece = input.nextChunk();
+            return piece == null ? null : piece.toByteArray();
+        }
+
+        @Override
+        public void onEnd(Runnable action) {
+            input.onEnd(action);
+        }
+    }
+}

@@ -1,0 +1,208 @@
+package io.skep.api.auth;
+
+import io.skep.wire.AccessRule.Role;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The permission that each endpoint requires. An endpoint that is not listed requires the admin role.
+ *
+ * <p>This is only the first check. Objects are authorized separately: reads are filtered ({@link AuthorizedCluster}),
+ * commands are checked on the receiving manager and on the leader, and containers are authorized through their tasks
+ * ({@link AuthorizationFilter}).
+ */
+final class RoutePermissions {
+    /** The permission required to call an endpoint. */
+    enum Permission {
+        /** Nothing: clients ask for the version of the API before they do anything. */
+        NONE(Role.NONE),
+        /** Read access to cluster objects. */
+        VIEW(Role.VIEWER),
+        /** Write access to cluster objects. */
+        OPERATE(Role.OPERATOR),
+        /** Access to the processes and files of a container that has no privileges beyond its stack. */
+        EXEC(Role.OPERATOR),
+        ADMINISTER(Role.ADMIN);
+
+        private final Role role;
+
+        Permission(Role role) {
+            this.role = role;
+        }
+
+        Role role() {
+            return role;
+        }
+    }
+
+    private static final Map<String, Permission> TABLE = new LinkedHashMap<>();
+
+    static {
+        put(Permission.NONE, "GET /_ping", "HEAD /_ping");
+        put(
+                Permission.VIEW,
+                "GET /version",
+                "GET /info",
+                "GET /events",
+                "GET /plugins",
+                "GET /nodes",
+                "GET /nodes/{id}",
+                "GET /services",
+                "GET /services/{id}",
+                "GET /services/{id}/logs",
+                "GET /tasks",
+                "GET /tasks/{id}",
+                "GET /tasks/{id}/logs",
+                "GET /secrets",
+                "GET /secrets/{id}",
+                "GET /configs",
+                "GET /configs/{id}",
+                "GET /networks",
+                "GET /networks/{id...}",
+                "GET /containers/json",
+                "GET /containers/{id}/json",
+                "GET /containers/{id}/logs",
+                "GET /containers/{id}/stats",
+                "POST /containers/{id}/wait",
+                "GET /skep/conditions",
+                "GET /skep/why/{name...}");
+        put(
+                Permission.OPERATE,
+                "POST /services/create",
+                "POST /services/{id}/update",
+                "DELETE /services/{id}",
+                "POST /secrets/create",
+                "POST /secrets/{id}/update",
+                "DELETE /secrets/{id}",
+                "POST /configs/create",
+                "POST /configs/{id}/update",
+                "DELETE /configs/{id}",
+                "POST /networks/create",
+                "DELETE /networks/{id...}",
+                "POST /containers/{id}/start",
+                "POST /containers/{id}/stop",
+                "POST /containers/{id}/restart",
+                "POST /containers/{id}/kill",
+                "POST /containers/{id}/pause",
+                "POST /containers/{id}/unpause",
+                "POST /containers/{id}/resize",
+                // What a service's image is, as "docker stack deploy" asks; any node pulls it for an operator too.
+                "GET /distribution/{name...}/json",
+                "POST /auth",
+                // Whose a repository is, its own endpoints ask.
+                "GET /skep/registry",
+                "POST /skep/registry",
+                "GET /v2/",
+                "GET /v2/_catalog",
+                "GET /v2/{name...}/tags/list",
+                "GET /v2/{name...}/referrers/{digest}",
+                "GET /v2/{name...}/manifests/{reference}",
+                "HEAD /v2/{name...}/manifests/{reference}",
+                "PUT /v2/{name...}/manifests/{reference}",
+                "DELETE /v2/{name...}/manifests/{reference}",
+                "GET /v2/{name...}/blobs/{digest}",
+                "HEAD /v2/{name...}/blobs/{digest}",
+                "DELETE /v2/{name...}/blobs/{digest}",
+                "POST /v2/{name...}/blobs/uploads/",
+                "PATCH /v2/{name...}/blobs/uploads/{id}",
+                "PUT /v2/{name...}/blobs/uploads/{id}",
+                "GET /v2/{name...}/blobs/uploads/{id}",
+                "DELETE /v2/{name...}/blobs/uploads/{id}");
+        put(
+                Permission.EXEC,
+                "GET /containers/{id}/top",
+                "GET /containers/{id}/changes",
+                "GET /containers/{id}/export",
+                "HEAD /containers/{id}/archive",
+                "GET /containers/{id}/archive",
+                "PUT /containers/{id}/archive",
+                "POST /containers/{id}/attach",
+                "GET /containers/{id}/attach/ws",
+                "POST /containers/{id}/exec",
+                "POST /exec/{id}/start",
+                "POST /exec/{id}/resize",
+                "GET /exec/{id}/json");
+        put(
+                Permission.ADMINISTER,
+                "GET /skep/access",
+                "POST /skep/access",
+                "POST /skep/access/check",
+                "GET /skep/access/log",
+                "GET /skep/network/check",
+                "POST /skep/network/rotate-keys",
+                "GET /system/df",
+                "GET /swarm",
+                "POST /swarm/init",
+                "POST /swarm/join",
+                "POST /swarm/leave",
+                "POST /swarm/update",
+                "GET /swarm/unlockkey",
+                "POST /swarm/unlock",
+                "DELETE /nodes/{id}",
+                "POST /nodes/{id}/update",
+                "POST /networks/prune",
+                "POST /networks/{id...}/connect",
+                "POST /networks/{id...}/disconnect",
+                "POST /containers/create",
+                "POST /containers/prune",
+                "POST /containers/{id}/rename",
+                "POST /containers/{id}/update",
+                "DELETE /containers/{id...}",
+                "GET /volumes",
+                "POST /volumes/create",
+                "POST /volumes/prune",
+                "GET /volumes/{name...}",
+                "PUT /volumes/{name...}",
+                "DELETE /volumes/{name...}",
+                "GET /images/json",
+                "POST /images/create",
+                "GET /images/get",
+                "GET /images/search",
+                "POST /images/load",
+                "POST /images/prune",
+                "GET /images/{name...}/json",
+                "GET /images/{name...}/history",
+                "GET /images/{name...}/get",
+                "POST /images/{name...}/push",
+                "POST /images/{name...}/tag",
+                "DELETE /images/{name...}",
+                "POST /commit",
+                "POST /build",
+                "POST /build/prune",
+                "POST /grpc",
+                "POST /session",
+                "GET /containers/{id}/checkpoints",
+                "POST /containers/{id}/checkpoints",
+                "DELETE /containers/{id}/checkpoints/{checkpoint}",
+                "POST /build/cancel",
+                "GET /plugins/privileges",
+                "POST /plugins/pull",
+                "POST /plugins/create",
+                "GET /plugins/{name...}/json",
+                "DELETE /plugins/{name...}",
+                "POST /plugins/{name...}/enable",
+                "POST /plugins/{name...}/disable",
+                "POST /plugins/{name...}/upgrade",
+                "POST /plugins/{name...}/push",
+                "POST /plugins/{name...}/set");
+    }
+
+    private RoutePermissions() {}
+
+    private static void put(Permission need, String... routes) {
+        for (String route : routes) {
+            if (TABLE.put(route, need) != null) {
+                throw new IllegalStateException("duplicate route " + route);
+            }
+        }
+    }
+
+    /** Returns what a caller needs for an endpoint, such as {@code GET /services/{id}}. */
+    static Permission required(String route) {
+        return TABLE.getOrDefault(route, Permission.ADMINISTER);
+    }
+
+    static Map<String, Permission> table() {
+        return Map.copyOf(TABLE);
+    }
+}

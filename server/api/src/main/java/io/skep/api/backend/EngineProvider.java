@@ -1,0 +1,53 @@
+package io.skep.api.backend;
+
+import io.skep.api.http.ApiException;
+import io.skep.engine.Engine;
+import io.skep.engine.container.Containers;
+import io.skep.engine.container.Execs;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Provides endpoints with the container engine, or fails with 503 if this node has none. */
+public final class EngineProvider {
+    private final @Nullable Engine engine;
+    private final BooleanSupplier open;
+
+    public EngineProvider(@Nullable Engine engine) {
+        this(engine, () -> true);
+    }
+
+    /** @param open asked each time; while it says no, it is as if there were no engine */
+    public EngineProvider(@Nullable Engine engine, BooleanSupplier open) {
+        this.engine = engine;
+        this.open = open;
+    }
+
+    /**
+     * Returns the engine.
+     *
+     * @throws ApiException 503 when this node has none
+     */
+    public Engine engine() {
+        Engine there = engineOrNull();
+        if (there == null) {
+            throw new ApiException(
+                    503,
+                    "this node has no container engine: the engine setting is none, or containerd is unavailable;"
+                            + " see the skepd log");
+        }
+        return there;
+    }
+
+    @Nullable
+    public Engine engineOrNull() {
+        return open.getAsBoolean() ? engine : null;
+    }
+
+    public Containers containers() {
+        return engine().containers();
+    }
+
+    public Execs execs() {
+        return engine().execs();
+    }
+}

@@ -1,0 +1,66 @@
+package io.skep.api.distribution;
+
+import io.netty.channel.Channel;
+import io.skep.wire.Registry;
+import java.io.IOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Listens on the registry's loopback port while the cluster registry is enabled. The default is {@code localhost:5000},
+ * which registry clients trust without TLS. Thread-safe.
+ */
+public final class RegistryListener {
+    private static final Logger LOG = LoggerFactory.getLogger(RegistryListener.class);
+
+    private final Opener opener;
+    private volatile int wanted;
+    private int open;
+    private Runnable closer = () -> {};
+
+    /** Opens a listener on a loopback port. */
+    @FunctionalInterface
+    public interface Opener {
+        Channel listen(int port) throws IOException;
+    }
+
+    public RegistryListener(Opener opener) {
+        this.opener = opener;
+    }
+
+    /** Takes over what the cluster wants now; returns at once, as it is asked often. */
+    public void reconcile(Registry registry) {
+        int port = registry.getEnabled() ? registry.getPort() : 0;
+        if (port != wanted) {
+            wanted = port;
+            Thread.ofVirtual().name("registry-port").start(this::change);
+        }
+    }
+
+    private synchronized void change() {
+        int port = wanted;
+        if (port == open) {
+            return;
+        }
+        closer.run();
+        closer = () -> {};
+        open = 0;
+        if (port == 0) {
+            return;
+        }
+        try {
+            Channel channel = opener.listen(port);
+            closer = () -> channel.close().awaitUninterruptibly();
+            open = port;
+            LOG.info("registry: listening on localhost:{}", port);
+        } catch (IOException e) {
+            LOG.error(
+                    "registry: failed to listen on localhost:{}: {}; stop the process that uses the port, or"
+                            + " run \"skep registry up --port PORT\"",
+                    port,
+                    e.getMessage());
+            // To be tried again.
+            wanted = 0;
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package io.skep.api.engine;
+
+import io.skep.api.backend.EngineProvider;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.api.json.ContainerJson;
+import io.skep.api.json.ManifestDescriptorJson;
+import io.skep.engine.Engine;
+import io.skep.engine.record.ContainerRecord;
+import java.time.Instant;
+
+/** Lists the containers of this node for {@code docker ps}. */
+public final class ContainerList {
+    public static final String ROUTE = "/containers/json";
+
+    private final EngineProvider engineProvider;
+
+    public ContainerList(EngineProvider gate) {
+        this.engineProvider = gate;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", ROUTE, this::list);
+    }
+
+    public Reply list(Call call) {
+        Engine engine = engineProvider.engine();
+        ContainerFilters filters = ContainerFilters.of(call);
+        long limit = limit(call);
+        boolean all = includesStopped(call, filters);
+        boolean sizes = call.flag("size");
+        Instant now = Instant.now();
+        ManifestDescriptorJson manifests = new ManifestDescriptorJson(engine, call.version());
+        return Reply.json(JsonOut.array(
+                filters.apply(engine).stream()
+                        .filter(container -> all || isUp(container.record()))
+                        .limit(limit > 0 ? limit : Long.MAX_VALUE)
+                        .toList(),
+                (out, container) -> {
+                    ContainerRecord record = container.record();
+                    ContainerJson.summary(out, record, sizes ? container.size() : null, now, call.version());
+                    manifests.write(out, record);
+                }));
+    }
+
+    /** Returns how many of the newest are asked for; 0 or less for all. */
+    public static long limit(Call call) {
+        return number(call, "limit", 0);
+    }
+
+    public static boolean includesStopped(Call call, ContainerFilters filters) {
+        return call.flag("all") || limit(call) > 0 || filters.includesStopped();
+    }
+
+    public static boolean isUp(ContainerRecord record) {
+        return switch (record.getState().getStatus()) {
+            case RUNNING, PAUSED, RESTARTING -> true;
+            default -> false;
+        };
+    }
+
+    static long number(Call call, String name, long normal) {
+        String text = call.query(name);
+        if (text.isEmpty()) {
+            return normal;
+        }
+        try {
+            return Long.parseLong(text);
+        } catch (NumberFormatException e) {
+            throw new ApiException(400, "invalid value for " + name + ": \"" + text + "\": expected an integer");
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.skep.api.http;
+
+import com.google.protobuf.ByteString;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import java.io.InputStream;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An API request, with accessors that parse parameters as Docker does.
+ *
+ * @param version the client's API version
+ * @param path the path parameters, by name
+ * @param query the query parameters, each with all its values
+ * @param body empty if the endpoint streams the body
+ * @param input the body as a stream
+ */
+public record Call(
+        String method,
+        ApiVersion version,
+        Map<String, String> path,
+        Map<String, List<String>> query,
+        HttpHeaders headers,
+        ByteString body,
+        InputStream input) {
+    private static final Set<String> NO = Set.of("", "0", "no", "false", "none");
+    private static final Set<String> STRICT_YES = Set.of("1", "t", "T", "TRUE", "true", "True");
+    private static final Set<String> STRICT_NO = Set.of("0", "f", "F", "FALSE", "false", "False");
+
+    /** Returns the call with another value of a parameter of the path. */
+    public Call withPath(String name, String value) {
+        Map<String, String> changed = new LinkedHashMap<>(path);
+        changed.put(name, value);
+        return new Call(method, version, changed, query, headers, body, input);
+    }
+
+    /** Returns a parameter of the path, which the route promises. */
+    public String path(String name) {
+        String value = path.get(name);
+        if (value == null) {
+            throw new IllegalStateException("the route has no parameter " + name);
+        }
+        return value;
+    }
+
+    /** Returns a parameter of the query, the empty text when it is absent. */
+    public String query(String name) {
+        List<String> values = query.get(name);
+        return values == null || values.isEmpty() ? "" : values.getFirst();
+    }
+
+    /** Returns a boolean of the query: anything but the known words for no is a yes. */
+    public boolean flag(String name) {
+        return !NO.contains(query(name).trim().toLowerCase(Locale.ROOT));
+    }
+
+    /** Returns a boolean of the query that must be spelled as one; absent is no. */
+    public boolean strictFlag(String name) {
+        String value = query(name);
+        if (value.isEmpty() || STRICT_NO.contains(value)) {
+            return false;
+        }
+        if (STRICT_YES.contains(value)) {
+            return true;
+        }
+        throw new ApiException(400, "invalid value for " + name + ": " + value);
+    }
+
+    /** Returns the version index that an update of an object must name. */
+    public long versionIndex(String kind) {
+        String raw = query("version");
+        try {
+            return Long.parseUnsignedLong(raw);
+        } catch (NumberFormatException e) {
+            throw new ApiException(
+                    400,
+                    "invalid " + kind + " version '" + raw + "': strconv.ParseUint: parsing \"" + raw
+                            + "\": invalid syntax");
+        }
+    }
+
+    /** Returns the body as an object; an empty body is an empty object. */
+    public JsonIn json() {
+        String type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+        if (body.isEmpty()) {
+            return JsonIn.parse(new byte[] {'{', '}'});
+        }
+        if (type == null || type.isBlank()) {
+            throw new ApiException(400, "malformed Content-Type header (): mime: no media type");
+        }
+        int end = type.indexOf(';');
+        String media = (end < 0 ? type : type.substring(0, end)).trim();
+        if (!media.equalsIgnoreCase("application/json")) {
+            throw new ApiException(400, "unsupported Content-Type header (" + media + "): must be 'application/json'");
+        }
+        return JsonIn.parse(body.toByteArray());
+    }
+
+    public Filters filters(String... accepted) {
+        return Filters.parse(query("filters"), accepted);
+    }
+
+    @Nullable
+    public String header(String name) {
+        return headers.get(name);
+    }
+
+    /** Whether the headers request an upgrade to WebSocket. */
+    public static boolean isWebSocket(HttpHeaders request) {
+        return request.containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)
+                && request.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY);
+    }
+}

@@ -1,0 +1,39 @@
+package io.skep.api.json;
+
+import io.skep.api.http.ApiException;
+import io.skep.api.http.JsonIn;
+import io.skep.api.http.JsonOut;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes tmpfs mount options, which nodes receive as a JSON list of lists: {@code [["noexec"],["uid","1"]]}. */
+final class TmpfsOptionsJson {
+    private TmpfsOptionsJson() {}
+
+    /** Returns the list that the text holds, and null when a foreign manager stored something else there. */
+    static @Nullable Object parse(String text) {
+        try {
+            return JsonIn.parseTree(text.getBytes(StandardCharsets.UTF_8));
+        } catch (ApiException e) {
+            return null;
+        }
+    }
+
+    /**
+     * Returns the text for nodes.
+     *
+     * @throws ApiException 400 when it is not a list of lists of strings
+     */
+    static String text(List<?> options) {
+        for (Object option : options) {
+            if (!(option instanceof List<?> parts)
+                    || parts.isEmpty()
+                    || parts.size() > 2
+                    || !parts.stream().allMatch(String.class::isInstance)) {
+                throw new ApiException(400, "invalid TmpfsOptions: expected each option to be [name] or [name, value]");
+            }
+        }
+        return JsonOut.tree(options);
+    }
+}

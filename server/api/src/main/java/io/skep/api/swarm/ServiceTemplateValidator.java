@@ -1,0 +1,60 @@
+package io.skep.api.swarm;
+
+import io.skep.common.EngineException;
+import io.skep.common.TemplateContext;
+import io.skep.control.model.CommandException;
+import io.skep.wire.ContainerSpec;
+import io.skep.wire.Mount;
+import io.skep.wire.ServiceSpec;
+import java.util.Map;
+
+/**
+ * Validates the templates in a service spec, so that an update does not stop a task for a replacement that can never
+ * start. It expands them with sample values, so a template that depends on the node may still fail there.
+ */
+final class ServiceTemplateValidator {
+    private static final String ID = "0123456789abcdefghijklmno";
+
+    private ServiceTemplateValidator() {}
+
+    /**
+     * Tries all texts that may have placeholders.
+     *
+     * @throws CommandException INVALID_ARGUMENT for the first that no engine can fill in
+     */
+    static void check(ServiceSpec spec) {
+        String name = spec.getAnnotations().getName();
+        TemplateContext values = new TemplateContext(
+                ID,
+                name,
+                spec.getAnnotations().getLabelsMap(),
+                ID,
+                "hostname",
+                "x86_64",
+                "linux",
+                ID,
+                name + ".1." + ID,
+                "1");
+        ContainerSpec container = spec.getTask().getContainer();
+        container.getEnvList().forEach(variable -> check(values, "env", variable));
+        check(values, "hostname", container.getHostname());
+        for (Mount mount : container.getMountsList()) {
+            check(values, "mounts", mount.getSource());
+            check(values, "mounts", mount.getTarget());
+            Mount.VolumeOptions options = mount.getVolumeOptions();
+            options.getLabelsMap().values().forEach(label -> check(values, "mounts", label));
+            options.getDriverConfig().getOptionsMap().values().forEach(option -> check(values, "mounts", option));
+        }
+    }
+
+    private static void check(TemplateContext values, String what, String text) {
+        try {
+            values.expand(what, text, Map.of());
+        } catch (EngineException e) {
+            // What only Docker Engines can fill in may be for their nodes.
+            if (e.kind() != EngineException.Kind.NOT_IMPLEMENTED) {
+                throw new CommandException(CommandException.Code.INVALID_ARGUMENT, e.text());
+            }
+        }
+    }
+}

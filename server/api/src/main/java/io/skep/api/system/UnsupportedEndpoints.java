@@ -1,0 +1,54 @@
+package io.skep.api.system;
+
+import io.skep.api.http.ApiException;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import java.util.List;
+
+/** Docker endpoints that Skep does not implement. Each returns an error that names it. */
+public final class UnsupportedEndpoints {
+    private static final List<String> ENGINE = List.of(
+            "GET /containers/{id}/checkpoints",
+            "POST /containers/{id}/checkpoints",
+            "DELETE /containers/{id}/checkpoints/{checkpoint}",
+            "POST /build/cancel",
+            "GET /plugins/privileges",
+            "POST /plugins/pull",
+            "POST /plugins/create");
+
+    private static final List<String> OF_ONE_PLUGIN = List.of(
+            "GET /plugins/{name...}/json",
+            "DELETE /plugins/{name...}",
+            "POST /plugins/{name...}/enable",
+            "POST /plugins/{name...}/disable",
+            "POST /plugins/{name...}/upgrade",
+            "POST /plugins/{name...}/push",
+            "POST /plugins/{name...}/set");
+
+    private UnsupportedEndpoints() {}
+
+    public static void addTo(Router router) {
+        // There are none, which is no failure: "docker system prune" asks, and so do dashboards.
+        router.add("GET", "/plugins", call -> {
+            var _ = call.filters("capability", "enabled");
+            return Reply.json(JsonOut.array(List.of(), (_, _) -> {}));
+        });
+        for (String endpoint : ENGINE) {
+            add(router, endpoint, _ -> {
+                throw new ApiException(501, endpoint.replace("...", "") + " is not supported by Skep");
+            });
+        }
+        // "docker inspect" looks here last, and has its own words for what is nowhere.
+        for (String endpoint : OF_ONE_PLUGIN) {
+            add(router, endpoint, call -> {
+                throw new ApiException(404, "plugin \"" + call.path("name") + "\" not found");
+            });
+        }
+    }
+
+    private static void add(Router router, String endpoint, Router.Endpoint answer) {
+        int space = endpoint.indexOf(' ');
+        router.add(endpoint.substring(0, space), endpoint.substring(space + 1), answer);
+    }
+}

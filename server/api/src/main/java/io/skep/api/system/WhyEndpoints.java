@@ -1,0 +1,131 @@
+package io.skep.api.system;
+
+import com.google.protobuf.Message;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.ObjectLookup;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.common.EditDistance;
+import io.skep.control.explain.Explainer;
+import io.skep.control.explain.Explanation;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** {@code /skep/why/NAME}: explains the state of a service, task or node. A Skep extension. */
+public final class WhyEndpoints {
+    private static final Set<String> TYPES = Set.of("", "service", "task", "node");
+
+    private final ClusterProvider clusterProvider;
+    private final UnaryOperator<ClusterState> authorizedView;
+    private final InstantSource clock = InstantSource.system();
+
+    /**
+     * Makes the endpoint.
+     *
+     * @param gate to the whole cluster, as what nobody may see can be the reason
+     * @param sight what of a state the caller may see, and is told of
+     */
+    public WhyEndpoints(ClusterProvider gate, UnaryOperator<ClusterState> sight) {
+        this.clusterProvider = gate;
+        this.authorizedView = sight;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", "/skep/why/{name...}", this::explain);
+    }
+
+    private Reply explain(Call call) {
+        String type = call.query("type");
+        if (!TYPES.contains(type)) {
+            throw new ApiException(400, "invalid type \"" + type + "\": expected service, task or node");
+        }
+        ClusterState state = clusterProvider.cluster().read();
+        ClusterState visible = authorizedView.apply(state);
+        Object found = find(visible, type, call.path("name"));
+        Explainer explainer = new Explainer(state, visible, clock.instant());
+        return json(
+                switch (found) {
+                    case Service service -> explainer.explain(unfiltered(state, Kind.SERVICE, service));
+                    case Task task -> explainer.explain(unfiltered(state, Kind.TASK, task));
+                    default -> explainer.explain(unfiltered(state, Kind.NODE, (Node) found));
+                });
+    }
+
+    /** What a caller sees of an object can lack what tells its versions apart. */
+    private static <T extends Message> T unfiltered(ClusterState state, Kind<T> kind, T visible) {
+        T whole = state.table(kind).get(kind.id(visible));
+        return whole == null ? visible : whole;
+    }
+
+    /** Finds what is meant, also by the short name of a task: that of the newest in its slot. */
+    private static Object find(ClusterState state, String type, String name) {
+        List<Kind<?>> kinds = Stream.<Kind<?>>of(Kind.SERVICE, Kind.NODE, Kind.TASK)
+                .filter(kind -> type.isEmpty() || kind.toString().equals(type))
+                // The exact name of one kind wins over an id prefix of another.
+                .sorted(Comparator.comparing(kind -> !ObjectLookup.isExact(state, kind, name)))
+                .toList();
+        for (Kind<?> kind : kinds) {
+            try {
+                return ObjectLookup.find(state, kind, name);
+            } catch (ApiException e) {
+                if (e.status() != 404) {
+                    throw e;
+                }
+            }
+        }
+        Task task = type.isEmpty() || type.equals("task") ? Explainer.newestTaskNamed(state, name) : null;
+        if (task != null) {
+            return task;
+        }
+        throw new ApiException(
+                404,
+                "no such " + (type.isEmpty() ? "service, task or node" : type) + ": " + name + suggestion(state, name));
+    }
+
+    private static String suggestion(ClusterState state, String name) {
+        TreeSet<String> names = new TreeSet<>();
+        state.services()
+                .values()
+                .forEach(service -> names.add(service.getSpec().getAnnotations().getName()));
+        state.nodes().values().forEach(node -> names.add(ObjectLookup.nodeName(node)));
+        return names.isEmpty() ? "" : "; did you mean " + EditDistance.closest(name, names.stream()) + "?";
+    }
+
+    private static Reply json(Explanation explanation) {
+        return Reply.json(JsonOut.object(out -> {
+            out.text("Kind", explanation.kind());
+            out.text("ID", explanation.id());
+            out.text("Name", explanation.name());
+            out.text("Summary", explanation.summary());
+            out.array("Findings", explanation.findings(), WhyEndpoints::write);
+        }));
+    }
+
+    private static void write(JsonOut out, Explanation.Finding finding) {
+        out.texts("Subjects", finding.subjects());
+        out.number("More", finding.more());
+        out.text("Text", finding.text());
+        out.array("Nodes", finding.rejections(), (place, value) -> {
+            place.texts("Names", value.names());
+            place.number("More", value.more());
+            place.texts("Reasons", value.reasons());
+        });
+        out.array("Hints", finding.hints(), (hint, value) -> {
+            hint.text("Text", value.text());
+            hint.textOrOmit("Command", value.command());
+        });
+    }
+}

@@ -1,0 +1,107 @@
+package io.skep.api;
+
+import io.skep.common.NodeConditions;
+import io.skep.engine.Engine;
+import io.skep.engine.EngineSettings;
+import io.skep.engine.record.HostConfig;
+import io.skep.image.distribution.RegistrySettings;
+import io.skep.network.NetworkSettings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A real engine in its own directory, with the API on a unix socket there. */
+public final class EngineFixture implements AutoCloseable {
+    public final Path folder;
+    public final Engine engine;
+    /** Where the API is served beside the socket. */
+    public final InetSocketAddress address;
+
+    private final ApiServer server;
+
+    /** @param cgroupParent empty for the default */
+    public EngineFixture(String cgroupParent) throws IOException {
+        this(cgroupParent, new FakeNode());
+    }
+
+    public EngineFixture(String cgroupParent, FakeNode node) throws IOException {
+        // Not the temporary folder of JUnit: /tmp may be an overlay, on which no overlay can be made.
+        this(cgroupParent, node, Path.of("/var/tmp"));
+    }
+
+    public EngineFixture(String cgroupParent, FakeNode node, Path parent) throws IOException {
+        folder = Files.createTempDirectory(parent, "skep-api");
+        engine = new Engine(settings(folder, cgroupParent), new NodeConditions(InstantSource.system()));
+        server = new ApiServer(ApiServerTest.engine(folder), node, engine);
+        server.listen(new ListenAddress.Unix(socket(), ""));
+        address = (InetSocketAddress)
+                server.listen(new ListenAddress.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null));
+    }
+
+    public static EngineSettings settings(Path folder, String cgroupParent) {
+        return new EngineSettings(
+                folder.resolve("data"),
+                folder.resolve("run"),
+                "",
+                Map.of("runc", "runc"),
+                "runc",
+                cgroupParent,
+                RegistrySettings.DEFAULT,
+                NetworkSettings.DEFAULT,
+                HostConfig.getDefaultInstance(),
+                EngineSettings.BUILD_CACHE_BYTES);
+    }
+
+    public Path socket() {
+        return folder.resolve("docker.sock");
+    }
+
+    /** Makes an image of busybox alone, which is called bb. */
+    public void importImage() throws Exception {
+        Path root = Files.createDirectories(folder.resolve("root/bin"));
+        Files.copy(Path.of("/bin/busybox"), root.resolve("busybox"));
+        for (String name : List.of("sh", "cat", "sleep", "echo", "true", "stty", "wc", "head")) {
+            Files.createSymbolicLink(root.resolve(name), Path.of("busybox"));
+        }
+        Path archive = folder.resolve("root.tar");
+        Process tar = new ProcessBuilder("tar", "-C", folder.resolve("root").toString(), "-cf", archive.toString(), ".")
+                .inheritIO()
+                .start();
+        if (tar.waitFor() != 0) {
+            throw new IOException("tar made no archive");
+        }
+        try (InputStream files = Files.newInputStream(archive)) {
+            engine.images().importFiles(files, "bb", "latest", "", List.of("CMD sh"), "");
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.close();
+        engine.close();
+        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                Files.delete(file);
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
+                    throws IOException {
+                Files.delete(directory);
+                return FileVisitResult.CONTINUE;
+            }
+        });
+    }
+}

@@ -1,0 +1,34 @@
+package io.skep.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class HeapTrimmerTest {
+    private long megabytes = 16;
+    private Duration work = Duration.ofSeconds(2);
+    private int collections;
+    private final HeapTrimmer heap = new HeapTrimmer(() -> megabytes << 20, () -> work, () -> {
+        collections++;
+        megabytes = 40;
+    });
+
+    private void pass(int periods, int workMillis) {
+        for (int i = 0; i < periods; i++) {
+            work = work.plusMillis(workMillis);
+            heap.trimIfIdle();
+        }
+    }
+
+    @Test
+    void collectsGrownHeapOnceWhenIdle() {
+        pass(3, 50);
+        megabytes = 200;
+        pass(3, 5000);
+        assertThat(collections).isZero();
+
+        pass(5, 50);
+        assertThat(collections).isOne();
+    }
+}

@@ -1,0 +1,239 @@
+package io.skep.task;
+
+import io.skep.agent.exec.NetworkAttacher;
+import io.skep.agent.exec.TaskController;
+import io.skep.agent.exec.TaskFailure;
+import io.skep.agent.exec.TaskOperation;
+import io.skep.common.EngineException;
+import io.skep.engine.container.Containers;
+import io.skep.engine.record.EndpointIpamConfig;
+import io.skep.engine.record.EndpointSettings;
+import io.skep.network.SwarmNetworkAttacher;
+import io.skep.wire.NetworkAttachment;
+import io.skep.wire.NetworkAttachmentConfig;
+import io.skep.wire.Task;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Attaches standalone containers to swarm networks. Managers respond to an attach request with an attachment task,
+ * which carries the addresses and runs as long as the container is connected.
+ */
+final class ContainerAttachments implements SwarmNetworkAttacher {
+    private static final Logger LOG = LoggerFactory.getLogger(ContainerAttachments.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final String NO_CONTAINER = "name-lookup";
+
+    /** The state of one attachment, from request to release. */
+    private static final class AttachmentState {
+        final CompletableFuture<Task> assigned = new CompletableFuture<>();
+        final CompletableFuture<Void> released = new CompletableFuture<>();
+    }
+
+    private final Supplier<Containers> containers;
+    private final Map<String, AttachmentState> byTask = new ConcurrentHashMap<>();
+
+    /** Containers that wait for a place. */
+    private final Set<String> waiting = ConcurrentHashMap.newKeySet();
+
+    private volatile @Nullable NetworkAttacher attacher;
+
+    ContainerAttachments(Supplier<Containers> containers) {
+        this.containers = containers;
+    }
+
+    /** @param next leads to managers; null when the node is part of no swarm any more */
+    void setAttacher(@Nullable NetworkAttacher next) {
+        attacher = next;
+    }
+
+    @Override
+    public boolean isInSwarm() {
+        return attacher != null;
+    }
+
+    /** The node protocol has no query for networks, so this requests an attachment and releases it. */
+    @Override
+    public boolean hasNetwork(String name) {
+        NetworkAttacher current = attacher;
+        if (current == null) {
+            return false;
+        }
+        try {
+            current.detach(current.attach(
+                    NetworkAttachmentConfig.newBuilder().setTarget(name).build(), NO_CONTAINER));
+            return true;
+        } catch (TaskFailure e) {
+            if (e.isTemporary()) {
+                throw new EngineException(
+                        EngineException.Kind.UNAVAILABLE,
+                        "failed to check whether \"" + name + "\" names a swarm network: " + e.getMessage()
+                                + "; for a network of this host, use its name or its full id",
+                        e);
+            }
+            return !String.valueOf(e.getMessage()).endsWith("not found");
+        }
+    }
+
+    private AttachmentState stateOf(String taskId) {
+        return byTask.computeIfAbsent(taskId, _ -> new AttachmentState());
+    }
+
+    @Override
+    public SwarmAttachment attach(String network, String container, EndpointSettings requested) {
+        NetworkAttacher current = attacher;
+        if (current == null) {
+            throw EngineException.notFound("network " + network + " not found");
+        }
+        NetworkAttachmentConfig.Builder wanted =
+                NetworkAttachmentConfig.newBuilder().setTarget(network).addAllAliases(requested.getAliasesList());
+        EndpointIpamConfig addresses = requested.getIpamConfig();
+        for (String address : List.of(addresses.getIpv4Address(), addresses.getIpv6Address())) {
+            if (!address.isEmpty()) {
+                wanted.addAddresses(address);
+            }
+        }
+        String taskId = "";
+        waiting.add(container);
+        try {
+            taskId = current.attach(wanted.build(), container);
+            Task task = stateOf(taskId).assigned.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            NetworkAttachment attachment = task.getNetworks(0);
+            return new SwarmAttachment(
+                    OverlayRecords.of(attachment.getNetwork()),
+                    requested.toBuilder()
+                            .setIpamConfig(
+                                    TaskContainer.endpointSettings(attachment).getIpamConfig())
+                            .build());
+        } catch (TaskFailure e) {
+            throw e.isTemporary()
+                    ? new EngineException(EngineException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e)
+                    : new EngineException(EngineException.Kind.NOT_FOUND, String.valueOf(e.getMessage()), e);
+        } catch (ExecutionException | TimeoutException e) {
+            release(taskId);
+            throw EngineException.internal(
+                    "attaching to network failed, make sure your network options are correct and check manager logs:"
+                            + " no address was allocated within " + TIMEOUT.toSeconds() + " s",
+                    e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            release(taskId);
+            throw new EngineException(EngineException.Kind.UNAVAILABLE, "the engine is stopping", e);
+        } finally {
+            waiting.remove(container);
+        }
+    }
+
+    /** Releases an attachment whose container exited while no agent was running. */
+    private void releaseIfOrphaned(String taskId, String container) {
+        if (!waiting.contains(container)
+                && containers.get().all().stream()
+                        .noneMatch(each -> each.id().equals(container)
+                                && each.record().getState().getPid() != 0)) {
+            release(taskId);
+        }
+    }
+
+    @Override
+    public boolean detach(String container, String networkId) {
+        for (Map.Entry<String, AttachmentState> each : byTask.entrySet()) {
+            Task task = each.getValue().assigned.getNow(null);
+            if (task != null
+                    && task.getSpec().getAttachment().getContainerId().equals(container)
+                    && task.getNetworks(0).getNetwork().getId().equals(networkId)) {
+                release(each.getKey());
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void release(String taskId) {
+        // If managers do not hear of it now, they hear from the agent that the task has ended.
+        stateOf(taskId).released.complete(null);
+        Thread.ofVirtual().name("detach-" + taskId).start(() -> {
+            NetworkAttacher current = attacher;
+            try {
+                if (current != null) {
+                    current.detach(taskId);
+                }
+            } catch (TaskFailure e) {
+                LOG.info(
+                        "failed to release network attachment, deferring to the task status report: task.id={}: {}",
+                        taskId,
+                        e.getMessage());
+            }
+        });
+    }
+
+    /** Returns the controller of an attachment task. */
+    TaskController controller(Task task) {
+        return new AttachmentController(task);
+    }
+
+    /** Controls an attachment task, which runs as long as its container is connected. */
+    private final class AttachmentController implements TaskController {
+        private final Task task;
+
+        /** Whether the task ran before this agent did. */
+        private boolean resumed = true;
+
+        AttachmentController(Task task) {
+            this.task = task;
+        }
+
+        @Override
+        public TaskOperation prepare() {
+            return TaskOperation.done();
+        }
+
+        @Override
+        public TaskOperation start() {
+            // The attachment of a name lookup has no container: if its release failed, it ends like any leftover.
+            resumed = task.getSpec().getAttachment().getContainerId().equals(NO_CONTAINER);
+            stateOf(task.getId()).assigned.complete(task);
+            return TaskOperation.done();
+        }
+
+        @Override
+        public TaskOperation await() {
+            AttachmentState held = stateOf(task.getId());
+            held.assigned.complete(task);
+            if (resumed) {
+                Thread.ofVirtual()
+                        .name("place-" + task.getId())
+                        .start(() -> releaseIfOrphaned(
+                                task.getId(), task.getSpec().getAttachment().getContainerId()));
+            }
+            CompletableFuture<Void> ended = held.released.copy();
+            return TaskOperation.of(ended, () -> ended.completeExceptionally(TaskFailure.temporary("cancelled")));
+        }
+
+        @Override
+        public TaskOperation shutdown() {
+            return TaskOperation.done();
+        }
+
+        @Override
+        public TaskOperation terminate() {
+            return TaskOperation.done();
+        }
+
+        @Override
+        public TaskOperation remove() {
+            byTask.remove(task.getId());
+            return TaskOperation.done();
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package io.skep.task;
+
+import io.skep.common.EngineException;
+import io.skep.common.Template;
+import io.skep.common.TemplateContext;
+import io.skep.wire.Task;
+import java.util.Map;
+
+/** Expands the templates in a task spec. */
+final class TaskTemplates {
+    private final TemplateContext values;
+
+    TaskTemplates(Task task, TaskNode node) {
+        values = new TemplateContext(
+                task.getServiceId(),
+                task.getServiceAnnotations().getName(),
+                task.getServiceAnnotations().getLabelsMap(),
+                task.getNodeId(),
+                node.hostname(),
+                node.architecture(),
+                node.os(),
+                task.getId(),
+                name(task),
+                slot(task));
+    }
+
+    /** Returns the name of a task, which is that of its container. */
+    static String name(Task task) {
+        if (!task.getAnnotations().getName().isEmpty()) {
+            return task.getAnnotations().getName();
+        }
+        return task.getServiceAnnotations().getName() + "." + slot(task) + "." + task.getId();
+    }
+
+    /** A task of a global service has no slot: its node stands for it. */
+    private static String slot(Task task) {
+        return task.getSlot() == 0 ? task.getNodeId() : Long.toUnsignedString(task.getSlot());
+    }
+
+    /**
+     * Returns a text with its placeholders filled in.
+     *
+     * @param what names the text in failures
+     * @throws EngineException INVALID when it has a placeholder that cannot be filled in
+     */
+    String expand(String what, String text) {
+        return expand(what, text, Map.of());
+    }
+
+    /** @param calls functions that the text may call */
+    String expand(String what, String text, Map<String, Template.TemplateFunction> calls) {
+        try {
+            return values.expand(what, text, calls);
+        } catch (EngineException e) {
+            throw EngineException.invalid(e.text());
+        }
+    }
+
+    /** Returns variables with the placeholders of their values filled in. */
+    String expandVariable(String variable) {
+        int equals = variable.indexOf('=');
+        return equals < 0
+                ? variable
+                : variable.substring(0, equals + 1) + expand("env", variable.substring(equals + 1));
+    }
+}

@@ -1,0 +1,240 @@
+package io.skep.e2e;
+
+import io.skep.api.SocketApi;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** One host of a {@link Lab}: a set of namespaces with an IP address, a daemon and its Docker socket. */
+final class LabHost {
+    private static final int SETTLED_SECONDS = 30;
+
+    private final Lab lab;
+    private final int number;
+    private final Path folder;
+    private final Path socket;
+    private volatile String address;
+    private volatile boolean runsContainers;
+
+    LabHost(Lab lab, int number) {
+        this.lab = lab;
+        this.number = number;
+        this.folder = Path.of(hosts("folder"));
+        this.socket = Path.of(hosts("socket"));
+        this.address = hosts("address");
+    }
+
+    int number() {
+        return number;
+    }
+
+    String address() {
+        return address;
+    }
+
+    /** Host name, as {@code docker node ls} shows it. */
+    String name() {
+        return lab.prefix() + number;
+    }
+
+    Path directory() {
+        return folder;
+    }
+
+    Path log() {
+        return Path.of(hosts("log"));
+    }
+
+    String socket() {
+        return "unix://" + socket;
+    }
+
+    /** Returns the API of the engine of this host. */
+    SocketApi api() {
+        return new SocketApi(socket);
+    }
+
+    /** Starts an engine that answers on the socket of this host and waits for it. */
+    void start(EngineKind engine, String... flags) {
+        List<String> command = new ArrayList<>(List.of("start", String.valueOf(number), "--"));
+        command.addAll(engine.command(this, hosts("cgroup")));
+        command.addAll(List.of(flags));
+        lab.hosts(command.toArray(String[]::new));
+        hosts("wait");
+    }
+
+    /** Starts Skep as a node that runs containers itself. */
+    void startWithContainers(String... flags) {
+        startWithContainers(List.of(), flags);
+    }
+
+    /**
+     * Starts Skep as a node that runs containers itself.
+     *
+     * @param within the command that runs it
+     */
+    void startWithContainers(List<String> within, String... flags) {
+        runsContainers = true;
+        List<String> command = new ArrayList<>(List.of("start", String.valueOf(number), "--"));
+        command.addAll(within);
+        command.addAll(EngineKind.commandWithContainers(this, hosts("cgroup")));
+        command.addAll(List.of(flags));
+        lab.hosts(command.toArray(String[]::new));
+        hosts("wait");
+    }
+
+    /** Starts the skepd of any release as a node that runs containers. */
+    void startRelease(String skepd) {
+        runsContainers = true;
+        List<String> command = new ArrayList<>(List.of("start", String.valueOf(number), "--"));
+        command.addAll(EngineKind.commandWithContainers(this, hosts("cgroup")));
+        command.set(command.indexOf(EngineKind.skepd()), skepd);
+        lab.hosts(command.toArray(String[]::new));
+        hosts("wait");
+    }
+
+    /** Starts the engine as before, and does not wait for it. */
+    void restartWithoutWaiting() {
+        hosts("restart");
+    }
+
+    void restart() {
+        restartWithoutWaiting();
+        hosts("wait");
+    }
+
+    void stop() {
+        hosts("stop");
+    }
+
+    /** kill -9 of the engine; its containers may live on. */
+    void kill() {
+        hosts("kill");
+    }
+
+    /** Stops the engine without ending it; it does nothing until {@link #resume}. */
+    void pause() {
+        hosts("pause");
+    }
+
+    void resume() {
+        hosts("resume");
+    }
+
+    /** Whether the engine runs, or is paused. */
+    boolean isRunning() {
+        return Shell.run(Shell.COMMAND_TIMEOUT, lab.environment(), List.of(lab.tool(), "pid", String.valueOf(number)))
+                        .status()
+                == 0;
+    }
+
+    void powerOff() {
+
+        hosts("poweroff");
+    }
+
+    void powerOn() {
+        hosts("poweron");
+    }
+
+    void disconnect() {
+        hosts("cut");
+    }
+
+    void reconnect() {
+        hosts("mend");
+    }
+
+    /** Lets its cable lose packets and delay them, each way, until {@link #clearImpairment}. */
+    void impair(int lossPercent, int delayMillis, int jitterMillis) {
+        lab.hosts("impair", String.valueOf(number), String.valueOf(lossPercent), delayMillis + "+" + jitterMillis);
+    }
+
+    void clearImpairment() {
+        hosts("repair");
+    }
+
+    void changeAddress(String another) {
+        lab.hosts("readdress", String.valueOf(number), another);
+        address = another;
+    }
+
+    /** Runs a command inside the host. */
+    Shell.Result exec(String... command) {
+        List<String> all = new ArrayList<>(List.of(lab.tool(), "exec", String.valueOf(number)));
+        all.addAll(List.of(command));
+        return Shell.run(Shell.COMMAND_TIMEOUT, lab.environment(), all);
+    }
+
+    /** Runs the command skep against the engine of this host. */
+    Shell.Result skep(String... arguments) {
+        List<String> command = new ArrayList<>(List.of(System.getProperty("skep.home") + "/bin/skep"));
+        command.addAll(List.of(arguments));
+        return Shell.run(Shell.COMMAND_TIMEOUT, Map.of("DOCKER_HOST", socket()), command);
+    }
+
+    /** Runs the docker CLI against the engine of this host. */
+    Shell.Result docker(String... arguments) {
+        return docker(Shell.COMMAND_TIMEOUT, arguments);
+    }
+
+    Shell.Result docker(Duration timeout, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(lab.cli(), "-H", socket()));
+        command.addAll(List.of(arguments));
+        return Shell.run(timeout, Map.of("DOCKER_CONFIG", lab.state() + "/docker-config"), command);
+    }
+
+    /**
+     * Returns what {@code skep net check} finds, once nothing changes any more: nothing when all is as it should be, or
+     * when no containers of Skep can run here by now.
+     */
+    String networkDifferences() {
+        if (!runsContainers || !isRunning()) {
+            return "";
+        }
+        try {
+            SocketApi.Response answer =
+                    api().send("GET", "/skep/network/check?wait=" + SETTLED_SECONDS, "", Shell.COMMAND_TIMEOUT);
+            boolean none = answer.status() == 200 && answer.body().strip().equals("{\"Differences\":[]}");
+            return none ? "" : name() + ": " + answer.body().strip() + "\n";
+        } catch (IOException e) {
+            return name() + ": " + e + "\n";
+        }
+    }
+
+    /** Returns the addresses of the managers that the engine of this host knows. */
+    List<String> managers() {
+        return docker("info", "--format", "{{range .Swarm.RemoteManagers}}{{println .Addr}}{{end}}")
+                .lines();
+    }
+
+    void load(Path image) {
+        docker("load", "-q", "-i", image.toString()).expect();
+    }
+
+    /** Returns which nodes and services the engine of this host knows, and the end of its log. */
+    String diagnostics() {
+        String script = """
+                timeout 5 "$0" -H "$1" node ls 2>&1
+                timeout 5 "$0" -H "$1" service ls -q 2>/dev/null | head -n 20 | xargs -r timeout 10 "$0" -H "$1" service ps --no-trunc
+                grep -vE 'level=(debug|info.*(module=grpc|DNS))|kernel parameter|shim|containerd|plugin|load(ing|er)' "$2" | tail -n 60 | cut -c 1-400
+                """;
+        return Shell.run("bash", "-c", script, lab.cli(), socket(), log().toString())
+                .out();
+    }
+
+    private String hosts(String verb) {
+        return lab.hosts(verb, String.valueOf(number));
+    }
+
+    /** Returns the lines that ctr prints about Skep's own containerd. */
+    List<String> containerd(String... arguments) {
+        List<String> command =
+                new ArrayList<>(List.of("ctr", "--address=/run/skep/containerd/containerd.sock", "--namespace=skep"));
+        command.addAll(List.of(arguments));
+        return exec(command.toArray(String[]::new)).lines();
+    }
+}

@@ -1,0 +1,145 @@
+package io.skep.simulation.cluster;
+
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks failure detection in a converged cluster: a node that is unreachable for three seconds keeps its tasks, a dead
+ * node loses them soon, and no other node does. This is checked for a worker, for a manager that the quorum can spare,
+ * and for the leader.
+ */
+final class NodeLossCheck {
+    private static final long SECOND = 1_000_000_000L;
+    private static final long INTERRUPTION_NANOS = 3 * SECOND;
+
+    /** How long a node may be gone before the cluster counts it as down, and wants its tasks to run elsewhere. */
+    private static final long NOTICED_NANOS = 5 * SECOND;
+
+    /** How long it takes at most until another manager leads. */
+    private static final long ELECTION_NANOS = SECOND;
+
+    /** How long after that a node which lost its manager would be taken for lost as well. */
+    private static final long OTHERS_NANOS = 15 * SECOND;
+
+    private static final String RULE = "failure detection";
+
+    private final SimulatedCluster world;
+    private final Random random;
+
+    NodeLossCheck(SimulatedCluster world) {
+        this.world = world;
+        this.random = new Random(world.plan().seed());
+    }
+
+    void check() {
+        List<SimulatedNode> ready = ready();
+        List<SimulatedNode> managers =
+                ready.stream().filter(machine -> machine.manager() != null).toList();
+        SimulatedNode worker = anyOf(
+                ready.stream().filter(machine -> machine.manager() == null).toList());
+        SimulatedNode manager = anyOf(managers);
+        if (worker != null) {
+            interrupt(worker);
+        }
+        if (manager != null) {
+            interrupt(manager);
+        }
+        if (worker != null) {
+            lose(worker);
+        }
+        if (manager != null && managers.size() > 2) {
+            lose(manager);
+        }
+    }
+
+    private @Nullable SimulatedNode anyOf(List<SimulatedNode> machines) {
+        return machines.isEmpty() ? null : machines.get(random.nextInt(machines.size()));
+    }
+
+    private List<SimulatedNode> ready() {
+        return world.nodes().stream()
+                .filter(machine -> !machine.isDown() && machine.agent() != null && isReady(machine, state()))
+                .toList();
+    }
+
+    private static boolean isReady(SimulatedNode machine, ClusterState state) {
+        Node node = machine.nodeId == null ? null : state.nodes().get(machine.nodeId);
+        return node != null && node.getStatus().getState() == NodeStatus.State.READY;
+    }
+
+    private void interrupt(SimulatedNode machine) {
+        // Nothing has the same phase each time, such as the probes of the kernels.
+        pass(random.nextLong(2 * SECOND));
+        List<SimulatedNode> ready = ready();
+        long version = state().version();
+        world.trace().log("fault", machine.name(), () -> "isolated for 3 s");
+        world.nodes().forEach(other -> {
+            world.network().cut(machine.host, other.host);
+            world.network().cut(other.host, machine.host);
+        });
+        pass(INTERRUPTION_NANOS);
+        world.network().healAll();
+        pass(2 * NOTICED_NANOS);
+        requireReady(ready, version, machine + " was isolated for 3 s");
+    }
+
+    private void lose(SimulatedNode machine) {
+        boolean leads = machine.manager() != null
+                && machine.manager().consensus == world.quorum().leader();
+        boolean power = machine.host.address().hashCode() % 2 == 0;
+        long version = state().version();
+        world.trace().log("fault", machine.name(), () -> power ? "powered off" : "killed");
+        machine.crash(power);
+        List<SimulatedNode> others = ready();
+        pass(leads ? NOTICED_NANOS + ELECTION_NANOS : NOTICED_NANOS);
+        if (world.verdict().first() != null) {
+            return;
+        }
+        if (node(machine).getStatus().getState() != NodeStatus.State.DOWN) {
+            var _ = world.verdict().violation(RULE, machine + " is dead but not marked down");
+        }
+        for (Task task : state().tasksOfNode(Objects.requireNonNull(machine.nodeId))) {
+            if (!task.getServiceId().isEmpty()
+                    && task.getDesiredStateValue() <= TaskState.RUNNING_VALUE
+                    && task.getStatus().getStateValue() <= TaskState.RUNNING_VALUE) {
+                var _ = world.verdict().violation(RULE, machine + " is dead but still has task " + task.getId());
+            }
+        }
+        pass(OTHERS_NANOS);
+        requireReady(others, version, machine + " died");
+    }
+
+    /** Wants that the cluster took none of these machines for lost, not even for a moment. */
+    private void requireReady(List<SimulatedNode> machines, long sinceVersion, String event) {
+        if (world.verdict().first() != null) {
+            return;
+        }
+        for (ClusterState state : world.invariants().statesFrom(sinceVersion)) {
+            for (SimulatedNode machine : machines) {
+                if (!isReady(machine, state)) {
+                    var _ = world.verdict().violation(RULE, event + ", and " + machine + " was marked down");
+                    return;
+                }
+            }
+        }
+    }
+
+    private ClusterState state() {
+        return world.invariants().state();
+    }
+
+    private Node node(SimulatedNode machine) {
+        return Objects.requireNonNull(state().nodes().get(Objects.requireNonNull(machine.nodeId)));
+    }
+
+    private void pass(long nanos) {
+        world.runUntil(world.time().nanos() + nanos);
+    }
+}

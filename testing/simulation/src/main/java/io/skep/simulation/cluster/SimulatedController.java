@@ -1,0 +1,262 @@
+package io.skep.simulation.cluster;
+
+import io.skep.agent.exec.TaskController;
+import io.skep.agent.exec.TaskFailure;
+import io.skep.agent.exec.TaskOperation;
+import io.skep.simulation.cluster.SimulatedEngine.Container;
+import io.skep.simulation.environment.SimulatedProcess;
+import io.skep.simulation.invariants.Invariants;
+import io.skep.simulation.invariants.TaskPredicates;
+import io.skep.simulation.workload.SimulatedImages;
+import io.skep.simulation.workload.WorkloadMix;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The container operations of one task. They take time, fail and hang according to the image and the seed, and check
+ * that the task manager calls each only when it is allowed.
+ */
+final class SimulatedController implements TaskController {
+    private static final int POLL_MILLIS = 2000;
+    private static final int TROUBLE_ONE_IN = 5;
+    private static final long GRACE_NANOS = 10_000_000_000L;
+
+    /** One operation. */
+    private final class Work implements TaskOperation {
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
+        private boolean cancelled;
+
+        @Override
+        public CompletableFuture<Void> completion() {
+            return ended;
+        }
+
+        @Override
+        public void cancel() {
+            cancelled = true;
+            // One that ignores this has to be overtaken.
+            if (!hasTrouble()) {
+                fail(TaskFailure.temporary("cancelled"));
+            }
+        }
+
+        void succeed() {
+            ended.complete(null);
+        }
+
+        void fail(TaskFailure failure) {
+            failed |= !failure.isTemporary();
+            ended.completeExceptionally(failure);
+        }
+
+        void later(int millisMax, Runnable what) {
+            int bound = engine.is(task, SimulatedImages.SLOW) ? 20 * millisMax : millisMax;
+            world.time()
+                    .afterNanos(
+                            1_000_000L * (1 + random.nextInt(bound)),
+                            () -> process.run(() -> {
+                                if (!cancelled) {
+                                    what.run();
+                                }
+                            }));
+        }
+
+        void laterUnless(BooleanSupplier hangs, int millisMax, Runnable what) {
+            if (hangs.getAsBoolean()) {
+                later(POLL_MILLIS, () -> laterUnless(hangs, millisMax, what));
+            } else {
+                later(millisMax, what);
+            }
+        }
+
+        /** Ends as the container did. */
+        void endAs(int exitCode) {
+            if (exitCode == 0) {
+                succeed();
+            } else {
+                fail(
+                        exitCode == SimulatedEngine.HOST_SHUTDOWN
+                                ? TaskFailure.hostShutdown()
+                                : TaskFailure.exited(exitCode, ""));
+            }
+        }
+    }
+
+    private final SimulatedCluster world;
+    private final SimulatedEngine engine;
+    private final SimulatedProcess process;
+    private final Random random;
+    private final Task task;
+    private final Supplier<Collection<String>> dependencies;
+    private @Nullable Work last;
+    private boolean failed;
+    private long askedToStopNanos = -1;
+
+    SimulatedController(
+            SimulatedCluster world,
+            SimulatedEngine engine,
+            SimulatedProcess process,
+            Random random,
+            Task task,
+            Supplier<Collection<String>> dependencies) {
+        this.world = world;
+        this.engine = engine;
+        this.process = process;
+        this.random = random;
+        this.task = task;
+        this.dependencies = dependencies;
+    }
+
+    /** Returns whether an operation has failed for good. */
+    boolean hasFailed() {
+        return failed;
+    }
+
+    private boolean hasTrouble() {
+        return !world.faultsEnded()
+                && world.mix().has(WorkloadMix.Feature.ENGINE_TROUBLE, random)
+                && random.nextInt(TROUBLE_ONE_IN) == 0;
+    }
+
+    private void require(boolean holds, String otherwise) {
+        if (!holds) {
+            throw world.verdict()
+                    .violation(
+                            CheckedTaskManager.RULE,
+                            "task " + task.getId() + " on " + process.host() + " " + otherwise);
+        }
+    }
+
+    /** Begins an operation, which may fail in a way that another try heals. */
+    private Work begin(Consumer<Work> operation) {
+        require(last == null || last.cancelled || last.ended.isDone(), "has two concurrent operations");
+        Work work = new Work();
+        last = work;
+        if (hasTrouble()) {
+            work.later(
+                    100,
+                    () -> work.fail(
+                            random.nextBoolean() ? TaskFailure.temporary("busy") : TaskFailure.waiting("waits")));
+        } else {
+            operation.accept(work);
+        }
+        return work;
+    }
+
+    private void requireStored(TaskState state) {
+        TaskStatus stored = engine.stored.get(task.getId());
+        require(stored != null && stored.getState() == state, "is not stored as " + state + " before that step");
+    }
+
+    private void requireDependencies() {
+        require(dependencies.get().containsAll(Invariants.used(task)), "starts without its secrets and configs");
+    }
+
+    private @Nullable Task known() {
+        return world.invariants().state().tasks().get(task.getId());
+    }
+
+    @Override
+    public TaskOperation prepare() {
+        requireStored(TaskState.PREPARING);
+        requireDependencies();
+        return begin(work -> work.laterUnless(() -> engine.is(task, SimulatedImages.HANGING), 300, () -> {
+            if (engine.is(task, SimulatedImages.REFUSED) && random.nextBoolean()) {
+                work.fail(TaskFailure.fatal("no such image"));
+            } else {
+                engine.create(task);
+                work.succeed();
+            }
+        }));
+    }
+
+    @Override
+    public TaskOperation start() {
+        requireStored(TaskState.STARTING);
+        requireDependencies();
+        Task known = known();
+        require(
+                known == null || known.getDesiredState() != TaskState.READY,
+                "is started while its desired state is READY");
+        Container container = engine.container(task.getId());
+        require(container != null, "is started and was not prepared");
+        return begin(work -> start(work, Objects.requireNonNull(container)));
+    }
+
+    private void start(Work work, Container container) {
+        if (!container.started) {
+            container.start();
+        }
+        work.later(200, () -> {
+            if (engine.is(task, SimulatedImages.BAD)) {
+                container.exit(1);
+            }
+            work.endAs(Objects.requireNonNullElse(container.exitCode, 0));
+        });
+    }
+
+    @Override
+    public TaskOperation await() {
+        requireStored(TaskState.RUNNING);
+        return begin(work -> {
+            Container container = engine.container(task.getId());
+            if (container == null) {
+                work.fail(TaskFailure.fatal("container not found"));
+            } else if (container.exitCode != null) {
+                work.endAs(container.exitCode);
+            } else {
+                container.waiter = () -> process.run(() -> work.endAs(Objects.requireNonNull(container.exitCode)));
+            }
+        });
+    }
+
+    @Override
+    public TaskOperation shutdown() {
+        require(!TaskPredicates.isLive(known()), "is stopped while it should run");
+        askedToStopNanos = askedToStopNanos < 0 ? world.time().nanos() : askedToStopNanos;
+        boolean stubborn = hasTrouble();
+        return begin(work -> {
+            if (stubborn && random.nextBoolean()) {
+                work.fail(TaskFailure.fatal("cannot be signalled"));
+            } else {
+                work.laterUnless(() -> stubborn && !world.faultsEnded(), 500, () -> stop(work));
+            }
+        });
+    }
+
+    @Override
+    public TaskOperation terminate() {
+        require(
+                askedToStopNanos >= 0 && (failed || world.time().nanos() - askedToStopNanos >= GRACE_NANOS),
+                "is killed before its grace period is over");
+        return begin(work -> work.later(20, () -> stop(work)));
+    }
+
+    private void stop(Work work) {
+        Container container = engine.container(task.getId());
+        if (container != null) {
+            container.exit(SimulatedEngine.KILLED);
+        }
+        work.succeed();
+    }
+
+    @Override
+    public TaskOperation remove() {
+        Container container = engine.container(task.getId());
+        require(container == null || !container.isRunning(), "is removed while it runs");
+        require(known() == null, "is removed while it is assigned");
+        return begin(work -> work.later(100, () -> {
+            engine.remove(task.getId());
+            work.succeed();
+        }));
+    }
+}

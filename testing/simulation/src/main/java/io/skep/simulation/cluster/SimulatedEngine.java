@@ -1,0 +1,182 @@
+package io.skep.simulation.cluster;
+
+import io.skep.agent.exec.ClusterNetworkConfig;
+import io.skep.agent.task.FileTaskStore;
+import io.skep.agent.task.MemoryTaskStore;
+import io.skep.agent.task.TaskStore;
+import io.skep.simulation.environment.TempDirectories;
+import io.skep.simulation.workload.SimulatedImages;
+import io.skep.wire.Task;
+import io.skep.wire.TaskStatus;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The containers and stored tasks of a node. Both survive a daemon restart, so that the {@link TaskManager} has to
+ * recover them; a power failure kills the containers.
+ */
+final class SimulatedEngine {
+    static final int KILLED = 137;
+
+    /** The exit code that stands for the shutdown of the host. */
+    static final int HOST_SHUTDOWN = -1;
+
+    /** One container, from its creation to its removal. */
+    final class Container {
+        final Task task;
+        boolean started;
+
+        /** Null unless it has ended. */
+        @Nullable
+        Integer exitCode;
+
+        /** Called when the container exits. */
+        Runnable waiter = () -> {};
+
+        private Container(Task task) {
+            this.task = task;
+        }
+
+        boolean isRunning() {
+            return started && exitCode == null;
+        }
+
+        void start() {
+            if (!everStarted.add(task.getId())) {
+                throw world.verdict()
+                        .violation(CheckedTaskManager.RULE, "task " + task.getId() + " is started a second time");
+            }
+            started = true;
+            witness.starts(task);
+            if (task.hasJobIteration()) {
+                after(
+                        random.nextInt(3000),
+                        () -> exit(is(task, SimulatedImages.FLAKY) && random.nextBoolean() ? 2 : 0));
+            } else if (is(task, SimulatedImages.FLAKY)) {
+                after(100 + random.nextInt(random.nextBoolean() ? 3000 : 20_000), () -> {
+                    if (is(task, SimulatedImages.FLAKY)) {
+                        exit(random.nextInt(4) == 0 ? 0 : 2);
+                    }
+                });
+            }
+        }
+
+        void exit(int code) {
+            if (isRunning()) {
+                exitCode = code;
+                witness.ends(task.getId());
+                waiter.run();
+            }
+        }
+    }
+
+    private static final Path MEMORY = Path.of("/dev/shm");
+
+    private final SimulatedCluster world;
+    private final Random random;
+    private final SimulatedRunner.ContainerObserver witness;
+    private final Map<String, Container> containers = new LinkedHashMap<>();
+    private final Set<String> everStarted = new HashSet<>();
+    private final TaskStore memory = new MemoryTaskStore();
+    private @Nullable Path folder;
+    private @Nullable FileTaskStore files;
+
+    /** What the daemon last stored: each task's status, and the networks. */
+    final Map<String, TaskStatus> stored = new LinkedHashMap<>();
+
+    @Nullable
+    ClusterNetworkConfig networking;
+
+    SimulatedEngine(SimulatedCluster world, Random random, SimulatedRunner.ContainerObserver witness) {
+        this.world = world;
+        this.random = random;
+        this.witness = witness;
+    }
+
+    /** Returns whether a task misbehaves as that image does; none does once all is calm. */
+    boolean is(Task task, String image) {
+        return !world.faultsEnded() && task.getSpec().getContainer().getImage().startsWith(image);
+    }
+
+    private void after(long millis, Runnable what) {
+        world.time().afterNanos(1_000_000 * millis, what);
+    }
+
+    @Nullable
+    Container container(String taskId) {
+        return containers.get(taskId);
+    }
+
+    Set<String> ids() {
+        return containers.keySet();
+    }
+
+    List<Container> running() {
+        return containers.values().stream().filter(Container::isRunning).toList();
+    }
+
+    boolean wasStarted(String taskId) {
+        return everStarted.contains(taskId);
+    }
+
+    void create(Task task) {
+        containers.computeIfAbsent(task.getId(), id -> new Container(task));
+    }
+
+    void remove(String taskId) {
+        containers.remove(taskId);
+    }
+
+    void exitAll(int code) {
+        running().forEach(container -> container.exit(code));
+    }
+
+    /** Opens the store for the next daemon process. */
+    TaskStore openStore() {
+        if (!world.mix().files) {
+            return memory;
+        }
+        try {
+            closeStore();
+            if (folder == null) {
+                // Forcing files to a real disk would take longer than the rest of the run.
+                folder = Files.isWritable(MEMORY)
+                        ? Files.createTempDirectory(MEMORY, "skep-simulation")
+                        : Files.createTempDirectory("skep-simulation");
+            }
+            files = new FileTaskStore(folder);
+            return files;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void closeStore() throws IOException {
+        if (files != null) {
+            files.close();
+            files = null;
+        }
+    }
+
+    /** Deletes its files. */
+    void discard() {
+        try {
+            closeStore();
+            if (folder != null) {
+                TempDirectories.delete(folder);
+                folder = null;
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package io.skep.simulation.environment;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/** A simulated machine: its name, address, clocks, disk and processes. */
+public final class SimulatedHost {
+    private final String name;
+    private final String address;
+    public final Set<SimulatedProcess> processes = new LinkedHashSet<>();
+
+    /** How far its wall clock is ahead of true time. */
+    public long wallOffsetNanos;
+
+    /** What its monotonic clock showed when the simulation began. */
+    final long bootNanos;
+
+    /** False while it has no power. */
+    public boolean up = true;
+
+    /** What each write to its disk takes longer than usual. */
+    public long diskDelayNanos;
+
+    /** Counts down with each task status report; the one that reaches 0 is lost with its connection. */
+    public int reportsUntilLoss;
+
+    public SimulatedHost(String name, String address, long bootNanos) {
+        this.name = name;
+        this.address = address;
+        this.bootNanos = bootNanos;
+    }
+
+    public String name() {
+        return name;
+    }
+
+    /** Returns its IP address. */
+    public String address() {
+        return address;
+    }
+
+    @Override
+    public String toString() {
+        return name;
+    }
+}

@@ -1,0 +1,94 @@
+package io.skep.simulation.invariants;
+
+import io.skep.simulation.environment.ViolationRecorder;
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Checks that no task stays on a lost node and that replicas are spread evenly. */
+final class SpreadRules {
+    private static final String RULE = "placement";
+
+    private final ViolationRecorder verdict;
+
+    /** Services of which a task has failed: the scheduler may avoid its node then. */
+    private final Set<String> failing = new HashSet<>();
+
+    SpreadRules(ViolationRecorder verdict) {
+        this.verdict = verdict;
+    }
+
+    /**
+     * Checks a step.
+     *
+     * @param onlyAdds whether no task stopped being wanted, ended or was removed in it
+     */
+    void check(CommittedChange change, boolean onlyAdds) {
+        boolean sameNodes = change.before().nodes() == change.after().nodes();
+        if (!sameNodes) {
+            change.after().tasks().values().forEach(task -> checkNode(change.after(), task));
+        }
+        change.forEachService((service, tasks) -> {
+            if (tasks.stream().anyMatch(each -> TaskPredicates.endedByItself(each.task()))) {
+                failing.add(service.getId());
+            }
+            // Otherwise the state after the step is not the one in which the scheduler chose.
+            if (sameNodes && onlyAdds && !TaskPredicates.isGlobal(service) && !failing.contains(service.getId())) {
+                checkSpread(change.after(), service, tasks);
+            }
+        });
+    }
+
+    private void checkNode(ClusterState state, Task task) {
+        if (!TaskPredicates.isLive(task)
+                || task.getServiceId().isEmpty()
+                || task.getNodeId().isEmpty()) {
+            return;
+        }
+        if (TaskPredicates.lostNode(state, task)) {
+            throw verdict.violation(RULE, Invariants.describe(task) + " stays on a node that is gone, down or drained");
+        }
+        Node node = Objects.requireNonNull(state.nodes().get(task.getNodeId()));
+        if (node.getSpec().getAvailability() == Availability.ACTIVE
+                && task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE
+                && !TaskPredicates.meets(state, task, task.getSpec().getPlacement())) {
+            throw verdict.violation(
+                    RULE, Invariants.describe(task) + " stays on a node that does not meet its constraints");
+        }
+    }
+
+    private void checkSpread(ClusterState state, Service service, List<CommittedChange.OfTask> tasks) {
+        List<Task> placed = tasks.stream()
+                .filter(each ->
+                        each.before() == null || each.before().getNodeId().isEmpty())
+                .map(CommittedChange.OfTask::asScheduled)
+                .filter(task -> !task.getNodeId().isEmpty())
+                .toList();
+        if (placed.stream().map(Task::getSpecVersion).distinct().count() != 1) {
+            return;
+        }
+        Map<String, Integer> counts = new HashMap<>();
+        state.tasksOfService(service.getId()).stream()
+                .filter(TaskPredicates::isLive)
+                .forEach(task -> counts.merge(task.getNodeId(), 1, Integer::sum));
+        for (Task task : placed) {
+            for (Node node : state.nodes().values()) {
+                if (counts.getOrDefault(node.getId(), 0) + 1 < counts.getOrDefault(task.getNodeId(), 0)
+                        && PendingTaskCheck.canRun(state, node, task)) {
+                    throw verdict.violation(
+                            RULE,
+                            Invariants.describe(task) + " was placed although " + node.getId() + " has fewer replicas");
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,280 @@
+package io.skep.simulation.mutation;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A bug that the simulation must detect, defined as a replacement in a source file.
+ *
+ * @param name the faulty behaviour
+ * @param rule the invariant that it violates
+ * @param source the module and the simple name of the class, as {@code module/Class}
+ * @param right the correct code, which occurs exactly once; whitespace and line comments are ignored
+ * @param wrong the faulty code
+ */
+record PlantedBug(String name, String rule, String source, String right, String wrong) {
+    private static final Pattern TOKEN = Pattern.compile("\\w+|\\S");
+    private static final String BETWEEN_TOKENS = "(?:\\s++|//[^\\n]*+)*+";
+
+    static final List<PlantedBug> ALL = List.of(
+            new PlantedBug(
+                    "followers ignore the timestamp of an entry",
+                    "consistent history",
+                    "store/Store",
+                    "new Transaction(after, logged.getAt())",
+                    "new Transaction(after, com.google.protobuf.Timestamp.getDefaultInstance())"),
+            new PlantedBug(
+                    "request outcomes are not recorded",
+                    "exactly-once requests",
+                    "control/ControlLoop",
+                    "if (!requestId.isEmpty() &&",
+                    "if (requestId.isEmpty() &&"),
+            new PlantedBug(
+                    "the leader skips authorization",
+                    "authorization",
+                    "control/CommandHandler",
+                    "CommandAuthorizer.require(transaction.state(), command);",
+                    ""),
+            new PlantedBug(
+                    "reads skip the read barrier",
+                    "linearizable reads",
+                    "manager/CommandRouter",
+                    "return consensus.readBarrier().thenApply(passed -> store.state());",
+                    "return CompletableFuture.completedFuture(store.state());"),
+            new PlantedBug(
+                    "a stale status report is applied",
+                    "monotonic task states",
+                    "control/TaskStatusCommands",
+                    "status.getStateValue() < task.getStatus().getStateValue();",
+                    "false;"),
+            new PlantedBug(
+                    "a replacement does not wait for the old task to stop",
+                    "slot exclusivity",
+                    "control/TaskStates",
+                    "if (isTerminal(task) ||",
+                    "if (!task.getId().isEmpty() ||"),
+            new PlantedBug(
+                    "reserved memory is not counted",
+                    "placement",
+                    "control/NodeLoad",
+                    "freeMemoryBytes -= sign * reserved.getMemoryBytes();",
+                    ""),
+            new PlantedBug(
+                    "the scheduler does not avoid nodes where tasks fail",
+                    "placement",
+                    "control/GroupPlacement",
+                    "failing.put(load, count);",
+                    ""),
+            new PlantedBug(
+                    "an address that is in use is allocated again",
+                    "unique allocation",
+                    "control/SubnetAddressPool",
+                    "while (owners.containsKey(offset))",
+                    "while (RESERVED.equals(owners.get(offset)))"),
+            new PlantedBug(
+                    "a node receives the secrets of terminated tasks",
+                    "secret distribution",
+                    "manager/AssignmentSet",
+                    "if (!over) {",
+                    "if (!task.getId().isEmpty()) {"),
+            new PlantedBug(
+                    "a job with restart condition none is restarted",
+                    "restart policy",
+                    "control/RestartSupervisor",
+                    "if (condition == RestartCondition.NONE ||",
+                    "if ((condition == RestartCondition.NONE && !TaskStates.isJob(service)) ||"),
+            new PlantedBug(
+                    "a completed job task is removed with the history",
+                    "task history",
+                    "control/TaskReaper",
+                    "(TaskStates.isTerminal(task) && !isWorkDone(task, service))",
+                    "TaskStates.isTerminal(task)"),
+            new PlantedBug(
+                    "an update completes before its last tasks run",
+                    "update completion",
+                    "control/Updater",
+                    "if (!toDo.isEmpty() || !inHand.isEmpty() || awaitReplaced(transaction.state(), service)) {",
+                    "if (!toDo.isEmpty()) {"),
+            new PlantedBug(
+                    "the gateway address is allocated to a task",
+                    "valid allocation",
+                    "control/SubnetAddressPool",
+                    "if (offset >= 0) { setOwner(offset, RESERVED);",
+                    "if (offset < 0) { setOwner(offset, RESERVED);"),
+            new PlantedBug(
+                    "tasks are not replaced when only the published ports change",
+                    "convergence",
+                    "control/TaskFreshness",
+                    "if (servesElsewhere(service, task)) { return true;",
+                    "if (task.getSpec().equals(service.getSpec().getTask())) { return false;"),
+            new PlantedBug(
+                    "allocation is not retried when an address is released",
+                    "convergence",
+                    "control/Allocator",
+                    "dirtyTasks.addAll(waitingTasks); dirtyNodes",
+                    "dirtyNodes"),
+            new PlantedBug(
+                    "secrets are not removed from a node",
+                    "convergence",
+                    "manager/AssignmentSet",
+                    "if (over) { releaseDependencies(before, changes);",
+                    "if (before.getId().isEmpty()) { releaseDependencies(before, changes);"),
+            new PlantedBug(
+                    "a new session does not resend task statuses",
+                    "convergence",
+                    "agent/AgentSession",
+                    "statuses.resendAll();",
+                    ""),
+            new PlantedBug(
+                    "rotated network keys are not sent to nodes",
+                    "convergence",
+                    "manager/Dispatcher",
+                    "|| !before.getNetworkBootstrapKeysList().equals(after.getNetworkBootstrapKeysList())",
+                    ""),
+            new PlantedBug(
+                    "a key rotation drops the newest key",
+                    "network keys",
+                    "control/NetworkKeys",
+                    "Comparator.comparingLong(EncryptionKey::getLamportTime)",
+                    "Comparator.comparingLong(EncryptionKey::getLamportTime).reversed()"),
+            new PlantedBug(
+                    "requests never time out",
+                    "request timeout",
+                    "manager/CommandRouter",
+                    "expired.forEach(Call::expire);",
+                    ""),
+            new PlantedBug(
+                    "host-mode ports of two services conflict",
+                    "command effects",
+                    "control/ServiceCommands",
+                    "if (same && !(oursHost && theirsHost))",
+                    "if (same)"),
+            new PlantedBug(
+                    "an unreachable node is detected too late",
+                    "failure detection",
+                    "manager/Dispatcher",
+                    "Duration.ofMillis(4200)",
+                    "Duration.ofMillis(9200)"),
+            new PlantedBug(
+                    "completed requests are retained", "no leaks", "manager/CommandRouter", "open.remove(this);", ""),
+            new PlantedBug(
+                    "the addresses of a terminated task are not released",
+                    "leader cache consistency",
+                    "control/Allocator",
+                    "somethingReleased |= release(before.getNetworksList(), kept, taskOwner(event.id()));",
+                    ""),
+            new PlantedBug(
+                    "the gossip entries of a departed node are retained",
+                    "gossip convergence",
+                    "gossip/NetworkDb",
+                    "removeEntries(network, peer.node.name, end);",
+                    ""),
+            new PlantedBug(
+                    "a status report for a removed task throws",
+                    "no unexpected failure",
+                    "control/TaskStatusCommands",
+                    "if (task == null || !update.hasStatus())",
+                    "if (!update.hasStatus())"),
+            new PlantedBug(
+                    "a snapshot loses request outcomes",
+                    "exactly-once requests",
+                    "store/SnapshotCodec",
+                    "if (result != null) {",
+                    "if (result == null) {"),
+            new PlantedBug(
+                    "an update with a stale version is accepted",
+                    "command effects",
+                    "control/Lookups",
+                    ".getVersion().getIndex() != version.getIndex()",
+                    ".getVersion().getIndex() < version.getIndex()"),
+            new PlantedBug(
+                    "an update ignores its delay",
+                    "update policy",
+                    "control/Updater",
+                    "inHand.size() + pausesUntil.size() < parallelism",
+                    "inHand.size() < parallelism"),
+            new PlantedBug(
+                    "a start-first update stops the old task first",
+                    "justified task stops",
+                    "control/Updater",
+                    "stopFirst ? null : best(runnable)",
+                    "null"),
+            new PlantedBug(
+                    "the task history is one task too short",
+                    "task history",
+                    "control/TaskReaper",
+                    "long surplus = tasks.size() - limit;",
+                    "long surplus = tasks.size() - limit + 1;"),
+            new PlantedBug(
+                    "a job does not count its running tasks",
+                    "job execution",
+                    "control/JobOrchestrator",
+                    "job.getMaxConcurrent() - running",
+                    "job.getMaxConcurrent()"),
+            new PlantedBug(
+                    "a dynamic port changes with every port update",
+                    "stable allocation",
+                    "control/Allocator",
+                    "if (same && !usedAgain &&",
+                    "if (same && usedAgain &&"),
+            new PlantedBug(
+                    "a restarted agent forgets that its tasks have containers",
+                    "agent task lifecycle",
+                    "agent/ManagedTask",
+                    "this.needsCleanup = isAtLeast(TaskState.PREPARING);",
+                    ""),
+            new PlantedBug(
+                    "a pending task keeps a stale reason",
+                    "idle new leader",
+                    "control/Scheduler",
+                    "countOfService(after.getServiceId(), load, 1); } loads.markChanged(load); capacityChanged = true;",
+                    "countOfService(after.getServiceId(), load, 1); } loads.markChanged(load);"),
+            new PlantedBug(
+                    "an idle leader keeps running steps",
+                    "no livelock",
+                    "control/ControlLoop",
+                    "runUntilStable(transaction, now) ? earliestWake() : now",
+                    "runUntilStable(transaction, now) ? now : now"));
+
+    /**
+     * Returns the source file with the bug applied.
+     *
+     * @param home the root of the source tree
+     * @throws IllegalStateException if the source has changed so that the bug no longer applies
+     */
+    String planted(Path home) throws IOException {
+        Path file = file(home);
+        String text = Files.readString(file);
+        Pattern code = Pattern.compile(TOKEN.matcher(right)
+                .results()
+                .map(token -> Pattern.quote(token.group()))
+                .collect(Collectors.joining(BETWEEN_TOKENS)));
+        List<MatchResult> matches = code.matcher(text).results().toList();
+        if (matches.size() != 1) {
+            throw new IllegalStateException("failed to plant \"" + name + "\": expected one match in " + file
+                    + ", found " + matches.size() + ": " + right);
+        }
+        return text.substring(0, matches.getFirst().start())
+                + wrong
+                + text.substring(matches.getFirst().end());
+    }
+
+    private Path file(Path home) throws IOException {
+        String[] parts = source.split("/", 2);
+        Path sources = home.resolve(parts[0].equals("gossip") ? "runtime" : "cluster")
+                .resolve(parts[0])
+                .resolve("src/main/java");
+        try (Stream<Path> files = Files.walk(sources)) {
+            return files.filter(file -> file.endsWith(parts[1] + ".java"))
+                    .findFirst()
+                    .orElseThrow(
+                            () -> new IllegalStateException("failed to plant \"" + name + "\": no class " + source));
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.skep.simulation.workload;
+
+/**
+ * An operation or fault in a plan.
+ *
+ * @param atNanos the virtual time
+ * @param kind the type of operation or fault
+ * @param seed determines target, size and duration, so that the action stays the same when others are removed
+ */
+public record Action(long atNanos, Kind kind, long seed) {
+    /** The types of actions and their relative weights. The names are stored in plan files. */
+    public enum Kind {
+        CREATE_SERVICE(8),
+        CREATE_DEMANDING_SERVICE(4),
+        CREATE_JOB(3),
+        CHANGE_NEEDS(6),
+        RUN_JOB_AGAIN(1),
+        UPDATE_SERVICE(8),
+        SCALE_SERVICE(6),
+        REMOVE_SERVICE(2),
+        ROLL_BACK_SERVICE(2),
+        SET_AVAILABILITY(4),
+        LABEL_NODE(2),
+        PROMOTE(2),
+        DEMOTE(2),
+        REMOVE_NODE(1),
+        JOIN_NODE(2),
+        CREATE_NETWORK(1),
+        REMOVE_NETWORK(1),
+        CREATE_SECRET(2),
+        REMOVE_SECRET(1),
+        CREATE_CONFIG(1),
+        REMOVE_CONFIG(1),
+        CHANGE_CLUSTER(1),
+        READ(8),
+        CHANGE_POLICIES(3),
+        ATTACH(1),
+        DETACH(1),
+        REPEAT_REQUEST(2),
+        /** At most once in a run: see {@link WorkloadMix#flood}. */
+        FLOOD(0),
+        /** Comes with its own share of some runs: see {@link Plan}. */
+        CHANGE_RULES(0),
+        KILL(3, true),
+        POWER_OFF(4, true),
+        STAND_STILL(3, true),
+        CUT(4, true),
+        CUT_ONE_WAY(3, true),
+        ISOLATE(4, true),
+        BREAK_CONNECTIONS(4, true),
+        SLOW_LINK(2, true),
+        SLOW_DISK(2, true),
+        CLOCK_JUMP(2, true),
+        LOSE_OFFICE(8, true),
+        HAND_OVER(2, true),
+        PARTITION(2, true),
+        RESTART_DAEMON(3, true),
+        RESTART_MANAGERS(1, true),
+        REBOOT(1, true),
+        KILL_CONTAINER(3, true),
+        /** Resets a node's connection while a task status report is in flight. Supplementary. */
+        LOSE_REPORT(0, true),
+        /** Advances all wall clocks by the key rotation period. Supplementary. */
+        ROTATE_KEYS(0, true),
+        /**
+         * Isolates a node that runs a job task until it is marked down, so that the task completes late. Supplementary.
+         */
+        ISOLATE_JOB(0, true);
+
+        private final int weight;
+        private final boolean fault;
+
+        Kind(int weight) {
+            this(weight, false);
+        }
+
+        Kind(int weight, boolean fault) {
+            this.weight = weight;
+            this.fault = fault;
+        }
+
+        int weight() {
+            return weight;
+        }
+
+        /**
+         * Returns whether {@link Plan} adds this kind outside the {@link WorkloadMix}, so that recorded plans keep
+         * their mix.
+         */
+        boolean isSupplementary() {
+            return compareTo(LOSE_REPORT) >= 0;
+        }
+
+        public boolean isFault() {
+            return fault;
+        }
+    }
+}

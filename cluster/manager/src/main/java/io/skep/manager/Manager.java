@@ -62,6 +62,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * A swarm manager: serves nodes and other managers on one port, replicates the cluster state, and runs the control loop
@@ -206,11 +207,33 @@ public final class Manager implements ClusterAccess, AutoCloseable {
 
     private void begin() throws IOException {
         server.start();
+        logClusterEvents();
         store.watch(signer::committed);
         consensus.onLeadership(changed -> signer.leadershipChanged());
         signer.leadershipChanged();
         var _ = plane.ready().whenComplete((ready, failure) -> peers.disconnect(NodeIdentity.MANAGER_NAME));
         plane.start(settings.start());
+    }
+
+    private void logClusterEvents() {
+        ClusterEventLog events = new ClusterEventLog(self.nodeId(), (level, line) -> {
+            if (level == Level.WARN) {
+                LOG.warn("{}", line);
+            } else {
+                LOG.info("{}", line);
+            }
+        });
+        // Reads the current values under a lock, because a notification may race with the initial call.
+        Runnable refresh = () -> {
+            synchronized (events) {
+                events.leadershipChanged(consensus.leadership());
+                events.membersChanged(consensus.members());
+            }
+        };
+        consensus.onLeadership(changed -> refresh.run());
+        consensus.onMembers(refresh);
+        refresh.run();
+        store.watch(events::committed);
     }
 
     /** Returns the node id of this manager. */

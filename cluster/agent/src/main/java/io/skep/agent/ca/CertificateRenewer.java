@@ -210,8 +210,9 @@ public final class CertificateRenewer {
         }
         expectedRole = null;
         LOG.info(
-                "agent: node certificate renewed, valid until {}",
-                credentials.current().leaf().getNotAfter().toInstant());
+                "agent: node certificate renewed, valid until {} node.id={}",
+                credentials.current().leaf().getNotAfter().toInstant(),
+                credentials.current().identity().nodeId());
     }
 
     /**

@@ -91,10 +91,12 @@ public final class NetworkNamespace {
 
     /** Does something in the namespace, while the caller waits. */
     public <T> T run(Work<T> work) throws IOException {
-        Path file = path;
-        if (file == null) {
+        // A new thread inherits the namespace of its creator. The JVM creates carrier threads on whichever thread wakes
+        // a virtual thread, so the caller may be in another namespace without ever having entered it.
+        if (path == null && Files.readSymbolicLink(OF_THREAD).equals(Files.readSymbolicLink(OF_PROCESS))) {
             return work.run();
         }
+        Path file = path == null ? OF_PROCESS : path;
         return inThread(() -> {
             int descriptor = LinuxFiles.open(file, LinuxFiles.O_RDONLY);
             try {

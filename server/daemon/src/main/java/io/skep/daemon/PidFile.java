@@ -1,9 +1,11 @@
 package io.skep.daemon;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -68,12 +70,12 @@ final class PidFile implements AutoCloseable {
         if (pid == ProcessHandle.current().pid()) {
             return false;
         }
-        return ProcessHandle.of(pid)
-                .filter(ProcessHandle::isAlive)
-                .map(process -> process.info().arguments())
-                .filter(arguments -> arguments
-                        .map(all -> java.util.Arrays.asList(all).contains(Main.class.getName()))
-                        .orElse(true))
-                .isPresent();
+        // ProcessHandle.Info has no arguments for a command line longer than a page.
+        try {
+            String commandLine = Files.readString(Path.of("/proc/" + pid + "/cmdline"), StandardCharsets.ISO_8859_1);
+            return List.of(commandLine.split("\0", -1)).contains(Main.class.getName());
+        } catch (IOException _) {
+            return ProcessHandle.of(pid).isPresent();
+        }
     }
 }

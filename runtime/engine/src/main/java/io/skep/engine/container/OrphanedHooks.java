@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /**
  * Kills the OCI hooks that outlive a killed runtime, whose children they are. They are identified by their working
@@ -16,11 +17,12 @@ final class OrphanedHooks {
 
     /** Kills what runs in the folder that containerd had for a container; processes in the container are none of it. */
     static void kill(String containerId) throws IOException {
+        // Containerd puts a dot before the name of a bundle that it is deleting, and the kernel appends " (deleted)".
+        Pattern bundle = Pattern.compile(
+                "/io\\.containerd\\.runtime\\.v2\\.task/[^/]+/\\.?" + Pattern.quote(containerId) + "(/| |$)");
         try (DirectoryStream<Path> all = Files.newDirectoryStream(PROCESSES, "[0-9]*")) {
             for (Path each : all) {
-                String folder = startedIn(each);
-                // Containerd puts a dot before the name of what it is deleting.
-                if (folder.contains("/" + containerId) || folder.contains("/." + containerId)) {
+                if (bundle.matcher(startedIn(each)).find()) {
                     ProcessHandle.of(Long.parseLong(each.getFileName().toString()))
                             .ifPresent(ProcessHandle::destroyForcibly);
                 }

@@ -295,7 +295,7 @@ final class MountParser {
             }
             default -> {
                 String subpath = mount.getVolumeOptions().getSubpath();
-                if (!subpath.isEmpty() && (subpath.startsWith("/") || subpath.startsWith(".."))) {
+                if (!isLocal(subpath)) {
                     throw EngineException.invalid(prefix + "subpath must be a relative path within the volume");
                 }
                 if (mount.getSource().isEmpty() && !subpath.isEmpty()) {
@@ -414,5 +414,21 @@ final class MountParser {
             options.add(each);
         }
         return options;
+    }
+
+    /** Whether a path is relative and lexically stays within its base, like Go's filepath.IsLocal that Docker uses. */
+    private static boolean isLocal(String path) {
+        int depth = 0;
+        for (String part : path.split("/", -1)) {
+            if (part.equals("..")) {
+                depth--;
+            } else if (!part.isEmpty() && !part.equals(".")) {
+                depth++;
+            }
+            if (depth < 0) {
+                return false;
+            }
+        }
+        return !path.startsWith("/");
     }
 }

@@ -219,14 +219,16 @@ final class VolumesTest {
     void subpathCannotEscapeVolume() throws Exception {
         run(
                 binds("tree:/t").build(),
-                "mkdir -p /t/a/b; echo deep > /t/a/b/f; ln -s /etc /t/out; ln -s ../../../etc /t/up");
+                "mkdir -p /t/a/b; echo deep > /t/a/b/f; cp -r /t/a/b /t/..data; ln -s /etc /t/out; ln -s ../../../etc /t/up");
         Mount.Builder wanted =
                 Mount.newBuilder().setType("volume").setSource("tree").setTarget("/m");
-        assertThat(run(
-                        mount(wanted.clone()
-                                .setVolumeOptions(VolumeOptions.newBuilder().setSubpath("a/b"))),
-                        "cat /m/f"))
-                .containsExactly("deep");
+        for (String path : List.of("a/b", "..data", "a/../a/b")) {
+            assertThat(run(
+                            mount(wanted.clone()
+                                    .setVolumeOptions(VolumeOptions.newBuilder().setSubpath(path))),
+                            "cat /m/f"))
+                    .containsExactly("deep");
+        }
         for (String path : List.of("nowhere", "out", "up")) {
             assertThatThrownBy(() -> run(
                             mount(wanted.clone()
@@ -234,11 +236,13 @@ final class VolumesTest {
                             "true"))
                     .hasMessageContaining(path + " not found in volume tree");
         }
-        assertThatThrownBy(() -> run(
-                        mount(wanted.clone()
-                                .setVolumeOptions(VolumeOptions.newBuilder().setSubpath("../x"))),
-                        "true"))
-                .hasMessageContaining("subpath must be a relative path within the volume");
+        for (String path : List.of("../x", "..", "a/../..", "/a")) {
+            assertThatThrownBy(() -> run(
+                            mount(wanted.clone()
+                                    .setVolumeOptions(VolumeOptions.newBuilder().setSubpath(path))),
+                            "true"))
+                    .hasMessageContaining("subpath must be a relative path within the volume");
+        }
     }
 
     @Test

@@ -20,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.zip.Deflater;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -131,7 +130,7 @@ final class GelfEncoder implements LogEncoder {
         }
         try (OutputStream packed = switch (compressionType) {
             case NONE -> message;
-            case ZLIB -> new DeflaterOutputStream(message, new Deflater(level));
+            case ZLIB -> new Zlib(message, level);
             case GZIP -> new Gzip(message, level);
         }) {
             packed.write(json);
@@ -167,6 +166,14 @@ final class GelfEncoder implements LogEncoder {
     /** A gzip stream with a compression level, which the JDK's class does not expose. */
     private static final class Gzip extends GZIPOutputStream {
         Gzip(OutputStream out, int level) throws IOException {
+            super(out);
+            def.setLevel(level);
+        }
+    }
+
+    /** A zlib stream with a compression level. It owns its deflater, so closing it frees the native memory. */
+    private static final class Zlib extends DeflaterOutputStream {
+        Zlib(OutputStream out, int level) {
             super(out);
             def.setLevel(level);
         }

@@ -45,6 +45,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
+import java.util.zip.InflaterInputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -215,6 +216,21 @@ final class LogDriversTest {
                 assertThat(new Scanner(client.getInputStream(), StandardCharsets.UTF_8)
                                 .useDelimiter("\0")
                                 .next())
+                        .contains("\"short_message\":\"out\",");
+            }
+        }
+    }
+
+    @Test
+    void gelfCompressesWithZlib() throws Exception {
+        try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+                ContainerLog log = begun(container(
+                        "gelf",
+                        "gelf-address=udp://127.0.0.1:" + server.getLocalPort(),
+                        "gelf-compression-type=zlib"))) {
+            log.write(List.of(line(OutputStreamKind.STDOUT, "out\n")));
+            try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(packet(server)))) {
+                assertThat(new String(in.readAllBytes(), StandardCharsets.UTF_8))
                         .contains("\"short_message\":\"out\",");
             }
         }

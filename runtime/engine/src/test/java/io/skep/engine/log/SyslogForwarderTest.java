@@ -2,9 +2,14 @@ package io.skep.engine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.BufferedReader;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -37,11 +42,21 @@ class SyslogForwarderTest {
     @Test
     @Timeout(30)
     void neverBlocksWhenSyslogIsDown() throws Exception {
-        try (SyslogForwarder forwarder =
-                new SyslogForwarder("unixgram://" + folder.resolve("gone"), "oak", "skep-audit")) {
-            String line = "x".repeat(1000);
+        Path socket = folder.resolve("syslog");
+        try (SyslogForwarder forwarder = new SyslogForwarder("unix://" + socket, "oak", "skep-audit");
+                ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            String padding = "x".repeat(1000);
             for (int i = 0; i < 3000; i++) {
-                forwarder.send(Instant.now(), line);
+                forwarder.send(Instant.now(), padding + " " + i);
+            }
+
+            // The oldest lines were buffered and arrive once the server is up.
+            server.bind(UnixDomainSocketAddress.of(socket));
+            try (BufferedReader lines =
+                    new BufferedReader(Channels.newReader(server.accept(), StandardCharsets.UTF_8))) {
+                for (int i = 0; i < 900; i++) {
+                    assertThat(lines.readLine()).endsWith(padding + " " + i);
+                }
             }
         }
     }

@@ -76,7 +76,15 @@ final class DnsQuestionTest {
 
     @Property(seed = "1")
     void toleratesArbitraryBytes(@ForAll @Size(max = 80) byte[] message) {
-        DnsQuestion.parse(message).ifPresent(DnsQuestion::reverseLookupAddress);
+        DnsQuestion.parse(message).ifPresent(parsed -> assertRefusalEchoes(parsed, message));
+
+        // The same bytes as the additional section of a valid query.
+        ByteArrayOutputStream extended = new ByteArrayOutputStream();
+        extended.writeBytes(message("9.0.0.10.in-addr.arpa", DnsQuestion.TYPE_PTR, 1));
+        extended.writeBytes(message);
+        DnsQuestion query = parsed(extended.toByteArray());
+        assertThat(query.reverseLookupAddress()).contains(Subnet.address("10.0.0.9"));
+        assertRefusalEchoes(query, extended.toByteArray());
     }
 
     @Property(seed = "1")
@@ -85,8 +93,17 @@ final class DnsQuestionTest {
         byte[] message = message("9.0.0.10.in-addr.arpa.of.somebody", DnsQuestion.TYPE_PTR, 1);
         message[Math.min(at, message.length - 1)] = value;
         DnsQuestion.parse(Arrays.copyOf(message, length)).ifPresent(question -> {
-            question.reverseLookupAddress();
-            question.emptyResponse(DnsQuestion.REFUSED);
+            assertThat(question.reverseLookupAddress()).isEmpty();
+            assertRefusalEchoes(question, message);
         });
+    }
+
+    private static void assertRefusalEchoes(DnsQuestion query, byte[] message) {
+        byte[] response = query.emptyResponse(DnsQuestion.REFUSED);
+        assertThat(response).startsWith(message[0], message[1]);
+        assertThat(response[3] & 0xf).isEqualTo(DnsQuestion.REFUSED);
+        assertThat(Arrays.copyOfRange(response, 12, response.length))
+                .isNotEmpty()
+                .isEqualTo(Arrays.copyOfRange(message, 12, response.length));
     }
 }

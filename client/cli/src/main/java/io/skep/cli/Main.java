@@ -41,6 +41,7 @@ public final class Main implements Runnable {
         return new CommandLine(new Main())
                 .addSubcommand(AccessCommand.commandLine(terminal))
                 .addSubcommand(CertsCommand.commandLine(terminal))
+                .addSubcommand(new CompletionCommand(terminal))
                 .addSubcommand(ConfigCommand.commandLine(terminal))
                 .addSubcommand(new DoctorCommand(terminal))
                 .addSubcommand(NetCommand.commandLine(terminal))

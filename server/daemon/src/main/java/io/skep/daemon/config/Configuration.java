@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The complete, validated configuration of skepd. See docs/configuration.md for each setting.
+ * The complete, validated configuration of skepd. See docs/reference/daemon-json.md for each setting.
  *
  * @param pidFile empty for {@code --pidfile ""}
  * @param socketGroup the group that owns the Unix sockets

@@ -155,7 +155,8 @@ public final class DaemonArguments {
         DaemonFlag.ALL.stream()
                 .sorted(Comparator.comparing(DaemonFlag::name))
                 .forEach(flag -> describe(flag, defaultOf(flag, defaults), text));
-        return text.append("\nThese options can also be set in the configuration file: see docs/configuration.md.\n")
+        return text.append(
+                        "\nThese options can also be set in the configuration file: see docs/reference/daemon-json.md.\n")
                 .toString();
     }
 

@@ -1,0 +1,60 @@
+package io.skep.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CompletionCommandTest {
+    /** Calls the function registered for skep as bash does when Tab is pressed at the end of a line. */
+    private static final String PRESS_TAB = """
+            source "$1"
+            COMP_LINE=$2 COMP_POINT=${#2}
+            read -ra COMP_WORDS <<<"$COMP_LINE"
+            COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+            [[ $(complete -p skep) =~ -F\\ ([^ ]+) ]] || exit 1
+            "${BASH_REMATCH[1]}"
+            printf '%s\\n' "${COMPREPLY[@]}"
+            """;
+
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+    private final CommandContext context = new CommandContext(
+            new PrintWriter(out), new PrintWriter(err), Map.of(), InstantSource.system(), _ -> new char[0]);
+
+    @Test
+    void bashCompletesSubcommandsOptionsAndValues(@TempDir Path directory) throws Exception {
+        assertThat(Main.run(context, "completion", "bash")).isZero();
+        Path script = Files.writeString(directory.resolve("skep.bash"), out.toString());
+
+        assertThat(complete(script, "skep do")).containsExactlyInAnyOrder("doctor", "down");
+        assertThat(complete(script, "skep net ro")).containsExactly("rotate-keys");
+        assertThat(complete(script, "skep certs renew --wi")).containsExactly("--within");
+        assertThat(complete(script, "skep completion z")).containsExactly("zsh");
+    }
+
+    @Test
+    void rejectsAnUnsupportedShell() {
+        assertThat(Main.run(context, "completion", "fish")).isEqualTo(2);
+
+        assertThat(out.toString()).isEmpty();
+        assertThat(err.toString()).contains("unsupported shell \"fish\": use bash or zsh");
+    }
+
+    private static List<String> complete(Path script, String line) throws Exception {
+        Process bash = new ProcessBuilder("bash", "-c", PRESS_TAB, "bash", script.toString(), line)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        String output = new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(bash.waitFor()).as(line).isZero();
+        return output.lines().map(String::strip).toList();
+    }
+}

@@ -37,6 +37,7 @@
     <module>client/cli</module>
     <module>testing/simulation</module>
     <module>testing/load</module>
+    <module>testing/architecture</module>
     <module>testing/e2e</module>
     <module>testing/lint</module>
   </modules>
@@ -44,8 +45,12 @@
   <properties>
     <!-- Root file system of a second Docker, which bin/test fetches. -->
     <skep.newer.docker>/var/cache/skep-tests/docker-forky</skep.newer.docker>
-    <!-- Most tests are over before the optimizing compiler pays; rooms whose tests compute for long say 4. -->
+    <!-- Most tests end before the optimizing compiler pays off; modules with CPU-bound tests set 4. -->
     <skep.test.tier>1</skep.test.tier>
+    <!-- For modules whose test JVMs each need their own network namespace. -->
+    <skep.test.jvm>${maven.multiModuleProjectDirectory}/bin/lib/own-network/bin/java</skep.test.jvm>
+    <!-- Set by the coverage profile. -->
+    <skep.test.agent/>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -355,7 +360,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.14.0</version>
         <configuration>
-          <!-- In Maven's own JVM, whose compiler is warm after the first room. Error Prone and NullAway run in bin/lint. -->
+          <!-- In Maven's own JVM, whose compiler is warm after the first module. Error Prone and NullAway run in bin/lint. -->
           <fork>false</fork>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
@@ -370,8 +375,8 @@
         <version>3.5.4</version>
         <configuration>
           <failIfNoTests>false</failIfNoTests>
-          <!-- The last one is read once in a JVM, by the first connection of any test; the program sets it by itself. -->
-          <argLine>-XX:+UseSerialGC -Xmx1g -XX:TieredStopAtLevel=${skep.test.tier} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.http.auth.tunneling.disabledSchemes=</argLine>
+          <!-- The JVM reads the last property once, on the first connection of any test; skepd sets it itself. -->
+          <argLine>@{skep.test.agent} -XX:+UseSerialGC -Xmx1g -XX:TieredStopAtLevel=${skep.test.tier} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.http.auth.tunneling.disabledSchemes=</argLine>
           <trimStackTrace>false</trimStackTrace>
           <environmentVariables>
             <JAVA_HOME>${java.home}</JAVA_HOME>
@@ -404,4 +409,47 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>quick</id>
+      <properties>
+        <excludedGroups>privileged,slow</excludedGroups>
+        <skep.test.jvm>${java.home}/bin/java</skep.test.jvm>
+      </properties>
+    </profile>
+    <profile>
+      <id>coverage</id>
+      <properties>
+        <!-- One file for all modules, so that a line counts whichever module's test runs it. -->
+        <jacoco.destFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</jacoco.destFile>
+        <jacoco.dataFile>${jacoco.destFile}</jacoco.dataFile>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.16</version>
+            <configuration>
+              <propertyName>skep.test.agent</propertyName>
+              <includes>
+                <include>io/skep/**</include>
+              </includes>
+              <!-- Generated from .proto files. -->
+              <excludes>
+                <exclude>io/skep/wire/**</exclude>
+                <exclude>io/skep/gossip/wire/**</exclude>
+              </excludes>
+            </configuration>
+            <executions>
+              <execution>
+                <goals><goal>prepare-agent</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

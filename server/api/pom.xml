@@ -66,7 +66,7 @@
         <configuration>
           <!-- All other modules have finished by now or depend on this one. -->
           <forkCount>2</forkCount>
-          <jvm>${maven.multiModuleProjectDirectory}/bin/lib/own-network/bin/java</jvm>
+          <jvm>${skep.test.jvm}</jvm>
           <systemPropertyVariables>
             <skep.newer.docker>${skep.newer.docker}</skep.newer.docker>
           </systemPropertyVariables>

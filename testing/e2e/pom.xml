@@ -46,4 +46,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Every test here needs root. -->
+    <profile>
+      <id>quick</id>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the generated certificates with a real dockerd and docker CLI. */
 @Tag("component")
+@Tag("privileged")
 class DockerdCertificatesTest {
     private static final long START_LIMIT_SECONDS = 60;
 

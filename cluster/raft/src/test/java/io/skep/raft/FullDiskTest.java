@@ -11,9 +11,11 @@ import io.skep.wire.RaftMember;
 import io.skep.wire.RaftSnapshotMeta;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a manager that starts with two log entries on a disk where every write fails. */
+@Tag("privileged")
 class FullDiskTest {
     private static List<RaftEffect> readAfterFailedWrite(String... voters) {
         RaftConfiguration membership = RaftConfiguration.EMPTY;

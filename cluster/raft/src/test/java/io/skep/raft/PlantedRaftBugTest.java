@@ -16,12 +16,14 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Validates the simulation: each planted bug must violate a safety rule, not merely crash or stall the cluster. */
+@Tag("slow")
 final class PlantedRaftBugTest {
     /** Less than a minute on one core. */
     private static final int SEEDS_MAX = 200;

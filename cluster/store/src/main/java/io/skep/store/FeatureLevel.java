@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The feature levels of Skep's releases. A level stands for the commands, object kinds and fields that a node
- * understands; docs/upgrade.md lists them.
+ * understands; docs/operations/upgrade.md lists them.
  *
  * <p>The cluster records the highest level that it has used. From {@link #REPORTED} on, raising it also writes a
  * dedicated log change and raises the snapshot format, because earlier releases ignore the recorded level but stop at

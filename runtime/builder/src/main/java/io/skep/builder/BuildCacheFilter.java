@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 /**
  * Selects build cache entries for listing and pruning.
  *
- * @param filters in BuildKitServer syntax, such as {@code type==regular,id~=ab}; an entry must meet all conditions of
- *     at least one filter
+ * @param filters in BuildKit syntax, such as {@code type==regular,id~=ab}; an entry must meet all conditions of at
+ *     least one filter
  * @param before upper bound on the creation time, or on the last use for a cache directory
  */
 public record BuildCacheFilter(List<String> filters, Instant before) {

@@ -521,7 +521,7 @@ public final class Builder {
                 .append(step.network());
         keyData.append('\0').append(step.script()).append('\0').append(step.hostname());
         for (BuildStep.Secret secret : step.secrets()) {
-            // Whether it is there and what it is makes no other step of it, as with BuildKitServer.
+            // Whether it is there and what it is makes no other step of it, as with BuildKit.
             keyData.append("\0\0secret\0")
                     .append(secret.id())
                     .append('\0')

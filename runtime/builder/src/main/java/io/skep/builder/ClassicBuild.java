@@ -29,7 +29,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A build for clients without BuildKitServer: one request carries the whole context, and the response is a stream of
+ * A build for clients without BuildKit: one request carries the whole context, and the response is a stream of
  * human-readable lines.
  *
  * <p>These clients parse the image ID from the {@code Successfully built} line.

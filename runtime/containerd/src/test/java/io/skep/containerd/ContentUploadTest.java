@@ -7,12 +7,14 @@ import io.skep.containerd.content.WriteContentRequest;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uploads into a real containerd. */
 @Timeout(60)
+@Tag("privileged")
 final class ContentUploadTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 1000, 300_000})

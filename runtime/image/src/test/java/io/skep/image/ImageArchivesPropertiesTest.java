@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Loads corrupt image archives into a real containerd. */
 @Tag("parser")
+@Tag("privileged")
 final class ImageArchivesPropertiesTest {
     private static @Nullable ContainerdFixture fixture;
 

@@ -21,11 +21,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests that acknowledged writes survive a power failure, and that layers corrupted by an earlier one are repaired. */
 @Timeout(120)
+@Tag("privileged")
 final class PowerCutTest {
     private static final String FIRST = "the first layer";
     private static final String SECOND = "the second layer";

@@ -25,12 +25,14 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two nodes with real gossip, each with a container in an overlay network, on hosts that change. */
 @Timeout(120)
+@Tag("privileged")
 final class ClusterRepairTest {
     private static final OverlayNetwork WEB = network("web", "10.0.1.1/24", 4097);
     private static final OverlayNetwork INGRESS = network("ingress", "10.0.0.1/24", 4096);

@@ -33,12 +33,14 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a standalone engine with one published container port while other programs change the host. */
 @Timeout(120)
+@Tag("privileged")
 final class HostReconcilerTest implements ContainerRecords {
     private static final int PORT = 8080;
 

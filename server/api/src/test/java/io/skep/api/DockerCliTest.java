@@ -16,11 +16,13 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The commands of the real docker CLI, old and new, against the API of a cluster in memory. */
+@Tag("privileged")
 class DockerCliTest {
     @TempDir
     Path folder;

@@ -7,10 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies the shipped unit files with systemd. {@link SkepdTest} covers the daemon's behaviour under them. */
+@Tag("privileged")
 class SystemdUnitsTest {
     private static final Path UNITS = Path.of("../../packaging/systemd");
 

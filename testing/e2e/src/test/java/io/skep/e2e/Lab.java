@@ -129,7 +129,7 @@ final class Lab implements AutoCloseable {
         return file;
     }
 
-    /** Gives the command line its plugin, so that it builds through the door of BuildKitServer. */
+    /** Gives the command line its plugin, so that it builds through the door of BuildKit. */
     void installBuildx() throws IOException {
         Path plugins = Files.createDirectories(state().resolve("docker-config/cli-plugins"));
         Files.createSymbolicLink(plugins.resolve("docker-buildx"), buildx());

@@ -334,7 +334,7 @@ public final class Doctor {
                             : DoctorFinding.fail(
                                     CERTIFICATES,
                                     String.valueOf(e.getMessage()),
-                                    "create them with skep certs, see docs/certificates.md"));
+                                    "create them with skep certs, see docs/guides/certificates.md"));
         }
     }
 

@@ -10,12 +10,14 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the firewall checks against real firewalls, each in its own network namespace. */
 @Timeout(120)
+@Tag("privileged")
 final class FirewallFindingsTest {
     @TempDir
     private Path folder;

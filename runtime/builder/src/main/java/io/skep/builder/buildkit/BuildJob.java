@@ -64,8 +64,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One build of a BuildKitServer client. It has two phases: the Dockerfile is read and planned, and the build runs once
- * the client has accepted the result.
+ * One build of a BuildKit client. It has two phases: the Dockerfile is read and planned, and the build runs once the
+ * client has accepted the result.
  */
 final class BuildJob implements Exporters.ClientAccess {
 

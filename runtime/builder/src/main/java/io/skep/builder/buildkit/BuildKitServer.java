@@ -31,7 +31,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the BuildKitServer protocol: gRPC over upgraded HTTP connections.
+ * Serves the BuildKit protocol: gRPC over upgraded HTTP connections.
  *
  * <p>There are two kinds of connection. On a control connection the client starts builds and follows their progress. On
  * a session connection the server calls the client for files and credentials. The server is created only when the first

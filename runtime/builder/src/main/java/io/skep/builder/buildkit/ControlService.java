@@ -43,8 +43,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements BuildKitServer's Control service: starting builds, progress, history, worker information and cache
- * management.
+ * Implements BuildKit's Control service: starting builds, progress, history, worker information and cache management.
  */
 final class ControlService extends ControlGrpc.ControlImplBase {
     private static final BuildkitVersion VERSION = BuildkitVersion.newBuilder()

@@ -22,8 +22,8 @@ import io.skep.buildkit.gateway.SolveResponse;
 import java.util.Map;
 
 /**
- * Implements BuildKitServer's LLBBridge (gateway) service, through which a client has the Dockerfile planned and then
- * starts the build.
+ * Implements BuildKit's LLBBridge (gateway) service, through which a client has the Dockerfile planned and then starts
+ * the build.
  */
 final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
     private static final String PLANNED = "planned";

@@ -15,8 +15,8 @@ public record FileOwner(int user, int group) {
     private static final int FILE_BYTES_MAX = 1 << 20;
 
     /**
-     * Reads {@code user}, {@code user:group} or {@code :group}. Names are looked up in the image; as with
-     * BuildKitServer one that is not there stands for root, and a number alone for the group of that number, too.
+     * Reads {@code user}, {@code user:group} or {@code :group}. Names are looked up in the image; as with BuildKit one
+     * that is not there stands for root, and a number alone for the group of that number, too.
      */
     public static FileOwner parse(String text, ConfinedRoot root) throws IOException {
         int colon = text.indexOf(':');

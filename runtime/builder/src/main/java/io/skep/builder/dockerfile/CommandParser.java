@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** Parses an instruction into a {@link DockerfileCommand}. Error messages match BuildKitServer's. */
+/** Parses an instruction into a {@link DockerfileCommand}. Error messages match BuildKit's. */
 final class CommandParser {
     static final List<String> KEYWORDS = List.of(
             "ADD",

@@ -1,6 +1,6 @@
 package io.skep.builder.dockerfile;
 
-/** An error in a Dockerfile, with its location. Messages match BuildKitServer's. */
+/** An error in a Dockerfile, with its location. Messages match BuildKit's. */
 public final class DockerfileException extends RuntimeException {
     private final transient LineRange lines;
 

@@ -2,7 +2,7 @@ package io.skep.builder.dockerfile;
 
 import java.util.Locale;
 
-/** A Dockerfile lint rule (build check), with BuildKitServer's name and description. */
+/** A Dockerfile lint rule (build check), with BuildKit's name and description. */
 public enum LintRule {
     STAGE_NAME_CASING("Stage names should be lowercase"),
     FROM_AS_CASING("The 'as' keyword should match the case of the 'from' keyword"),

@@ -45,7 +45,7 @@ public final class BuildException extends RuntimeException {
         return String.valueOf(getMessage());
     }
 
-    /** Returns the reason as clients without BuildKitServer know it. */
+    /** Returns the reason as clients without BuildKit know it. */
     public String classicMessage() {
         return exitCode == 0 ? message() : "The command '" + command + "' returned a non-zero code: " + exitCode;
     }

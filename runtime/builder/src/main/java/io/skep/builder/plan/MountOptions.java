@@ -37,7 +37,7 @@ final class MountOptions {
      * Reads options.
      *
      * @param expand replaces variables in the values
-     * @throws IllegalArgumentException with BuildKitServer's error message
+     * @throws IllegalArgumentException with BuildKit's error message
      */
     MountOptions(String text, UnaryOperator<String> expand) {
         for (String field : text.split(",", -1)) {

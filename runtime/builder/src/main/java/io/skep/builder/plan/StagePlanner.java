@@ -381,7 +381,7 @@ final class StagePlanner {
                 .toString());
     }
 
-    /** Returns a number as Go shows it where a letter is wanted, which is how BuildKitServer writes the retries. */
+    /** Returns a number as Go shows it where a letter is wanted, which is how BuildKit writes the retries. */
     private static String character(int number) {
         int named = "\u0007\b\t\n\u000b\f\r".indexOf(number);
         if (named >= 0) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that parsing and error messages match BuildKitServer 0.25. */
+/** Tests that parsing and error messages match BuildKit 0.25. */
 final class DockerfileTest {
     private static List<DockerfileCommand> commands(String text) {
         return Dockerfile.parse("FROM bb\n" + text).stages().getFirst().entries().stream()

@@ -157,7 +157,7 @@ public final class BuildWorkspace implements AutoCloseable {
      * A build cache entry.
      *
      * @param id for a layer, the digest of the step that created it
-     * @param type BuildKitServer's name for the record type
+     * @param type BuildKit's name for the record type
      */
     public record CacheRecord(String id, String type, String description, long sizeBytes, Instant created) {}
 

@@ -35,6 +35,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("parser")
+@org.junit.jupiter.api.Tag("privileged")
+@Tag("privileged")
 final class JsonFileLogTest {
     private static final LogOptions ALL = new LogOptions(true, true, false, -1, null, null);
     private static final Instant START = Instant.parse("2026-01-02T03:04:05.600000007Z");

@@ -61,7 +61,7 @@ public record ArtifactManifest(
             List<ContentDescriptor> entries = new ArrayList<>();
             add(json, "manifests", entries);
             for (ContentDescriptor entry : entries) {
-                // A BuildKitServer cache is an index that lists layers and a configuration.
+                // A BuildKit cache is an index that lists layers and a configuration.
                 boolean manifest = entry.mediaType().isEmpty() || MediaTypes.MANIFEST_TYPES.contains(entry.mediaType());
                 (manifest ? manifests : blobs).add(entry);
             }

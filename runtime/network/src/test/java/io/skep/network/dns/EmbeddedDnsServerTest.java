@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the embedded DNS server in a real network namespace. */
 @Timeout(60)
+@Tag("privileged")
 final class EmbeddedDnsServerTest {
     private static final class OneName implements EmbeddedDnsServer.Resolver {
         @Override

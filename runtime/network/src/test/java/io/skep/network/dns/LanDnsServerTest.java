@@ -22,11 +22,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the LAN DNS server on loopback addresses. */
 @Timeout(60)
+@Tag("privileged")
 final class LanDnsServerTest {
     private static final InetAddress HERE = Subnet.address("127.0.0.1");
     private static final byte[] ELSEWHERE = {(byte) 192, 0, 2, 7};

@@ -11,12 +11,14 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests bridges and veth pairs against the real kernel, with a network namespace as the host. */
 @Timeout(60)
+@Tag("privileged")
 final class BridgesTest {
     @TempDir
     private Path folder;

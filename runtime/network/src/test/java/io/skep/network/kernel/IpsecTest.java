@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * hosts communicate with them if the kernel supports ESP.
  */
 @Timeout(120)
+@Tag("privileged")
 final class IpsecTest {
     private static final InetAddress ONE = Subnet.address("192.168.56.11");
     private static final InetAddress OTHER = Subnet.address("192.168.56.12");

@@ -26,12 +26,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests two cluster nodes in network namespaces that are connected by a veth pair. */
 @Timeout(60)
+@Tag("privileged")
 final class ClusterNetworksTest {
     private static final OverlayNetwork WEB = network("web0000000000000000000000", "web", "10.0.1.1/24", 4097, false);
     private static final OverlayNetwork INGRESS =

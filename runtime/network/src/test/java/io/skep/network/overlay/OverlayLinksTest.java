@@ -18,12 +18,14 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests an overlay network across two network namespaces that are connected by a veth pair. */
 @Timeout(60)
+@Tag("privileged")
 final class OverlayLinksTest {
     private static final OverlayNetwork NETWORK = new OverlayNetwork(
             "n1",

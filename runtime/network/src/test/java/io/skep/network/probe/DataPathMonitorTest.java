@@ -25,12 +25,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Probes between two hosts in the real kernel, with real gossip, VXLAN, routing mesh and nftables. */
 @Timeout(120)
+@Tag("privileged")
 final class DataPathMonitorTest {
     private static final List<Gossip.Key> KEYS = List.of(new Gossip.Key(ByteString.copyFrom(new byte[16]), 1));
     private static final InetAddress PEER = InetAddress.ofLiteral("192.0.2.2");

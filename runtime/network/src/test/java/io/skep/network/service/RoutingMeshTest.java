@@ -37,6 +37,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  * one task on each host, both with the same gateway bridge address.
  */
 @Timeout(60)
+@Tag("privileged")
 final class RoutingMeshTest {
     private static final List<Port> PORTS = List.of(new Port("tcp", 8080, 80), new Port("udp", 8080, 80));
 

@@ -24,12 +24,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests virtual IPs against the real kernel: a client and three tasks on one bridge, each in its own namespace. */
 @Timeout(60)
+@Tag("privileged")
 final class VipLoadBalancerTest {
     private static final String SERVICE = "10.9.0.100";
 

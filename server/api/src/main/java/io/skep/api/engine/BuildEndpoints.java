@@ -37,7 +37,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Image build endpoints, for the classic builder and for BuildKitServer clients. */
+/** Image build endpoints, for the classic builder and for BuildKit clients. */
 public final class BuildEndpoints {
     private static final String DOCKER_HUB = "docker.io";
     private static final String DOCKER_HUB_LOGIN = "https://index.docker.io/v1/";
@@ -64,7 +64,7 @@ public final class BuildEndpoints {
         addBuildKitEndpoints(router);
     }
 
-    /** Adds what BuildKitServer's clients call. */
+    /** Adds what BuildKit's clients call. */
     public void addBuildKitEndpoints(Router router) {
         router.addHijacking("POST", "/grpc", this::control);
         router.addHijacking("POST", "/session", this::session);

@@ -25,10 +25,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the requests of Traefik, Portainer and Dozzle over a scoped socket with the viewer role. */
+@Tag("privileged")
 class ViewerSocketClientsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final AccessRule RULE = AccessRule.newBuilder()

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 /** Images built by the real docker command line, against a real engine on a containerd of its own. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(240)
+@Tag("privileged")
 class DockerBuildTest {
     private static final String PLUGIN = "usr/libexec/docker/cli-plugins/docker-buildx";
 
@@ -46,7 +48,7 @@ class DockerBuildTest {
         Files.writeString(context.resolve("folder/b"), "b\n");
     }
 
-    /** Returns the command line with the plugin that speaks to BuildKitServer. */
+    /** Returns the command line with the plugin that speaks to BuildKit. */
     private DockerCli buildx() throws IOException {
         Path config = served.folder.resolve("config");
         Path plugins = config.resolve("cli-plugins");

@@ -13,11 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests containers and builds on a disk that fills up and is freed again. */
 @Timeout(120)
+@Tag("privileged")
 class FullDiskTest {
     private static final long FREE_BYTES_MIN = 30 << 20;
     private static final String COUNT = "n=0; while true; do n=$((n+1)); echo $n; echo $n >/now; sleep 0.01; done";

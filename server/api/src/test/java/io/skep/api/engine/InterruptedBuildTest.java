@@ -11,11 +11,13 @@ import io.skep.linux.AtomicFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the cleanup after an engine stops during a build. */
 @Timeout(120)
+@Tag("privileged")
 class InterruptedBuildTest {
     @Test
     void nextStartCleansUp() throws Exception {

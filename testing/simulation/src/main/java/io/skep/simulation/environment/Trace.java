@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Writes one line per event when tracing is enabled. The format is documented in docs/simulation.md. */
+/** Writes one line per event when tracing is enabled. The format is documented in docs/internals/simulation.md. */
 public final class Trace {
     private final VirtualTime time;
     private final @Nullable Consumer<String> out;

@@ -7,12 +7,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that the simulation finds planted bugs; {@code bin/simulate --planted} tries all of them. */
+@Tag("slow")
 class PlantedBugTest {
     private final PlantedBugRunner planting = new PlantedBugRunner(
             Path.of("../.."),

@@ -19,7 +19,7 @@ record OutputOptions(String owner, Map<String, String> values) {
         return values.getOrDefault(name, "");
     }
 
-    /** Reads a boolean as BuildKitServer does: an option without a value is true. */
+    /** Reads a boolean as BuildKit does: an option without a value is true. */
     boolean flag(String name, boolean byDefault) {
         if (!has(name)) {
             return byDefault;

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The SLSA provenance of the build for one platform, as an in-toto statement in BuildKitServer's format. */
+/** The SLSA provenance of the build for one platform, as an in-toto statement in BuildKit's format. */
 public final class Provenance {
     public static final String ATTEST = "attest:";
     private static final String OPTION = ATTEST + "provenance";

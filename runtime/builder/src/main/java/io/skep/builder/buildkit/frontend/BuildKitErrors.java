@@ -14,10 +14,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Converts build failures into BuildKitServer's gRPC errors. Clients print the Dockerfile excerpt from the error
- * details.
- */
+/** Converts build failures into BuildKit's gRPC errors. Clients print the Dockerfile excerpt from the error details. */
 public final class BuildKitErrors {
     private static final int UNKNOWN = 2;
     private static final String TYPES = "github.com/moby/buildkit/";

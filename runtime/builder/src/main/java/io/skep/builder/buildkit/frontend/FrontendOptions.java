@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The frontend options of a build: the client's command-line flags under their BuildKitServer names. */
+/** The frontend options of a build: the client's command-line flags under their BuildKit names. */
 public record FrontendOptions(Map<String, String> options) {
     public static final String BUILD_ARGUMENT = "build-arg:";
     public static final String LABEL = "label:";

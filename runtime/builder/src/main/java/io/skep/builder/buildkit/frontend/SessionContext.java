@@ -27,8 +27,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The build context of a BuildKitServer session: the client's Dockerfile, secrets and directories. Only the paths that
- * a step needs are transferred.
+ * The build context of a BuildKit session: the client's Dockerfile, secrets and directories. Only the paths that a step
+ * needs are transferred.
  *
  * <p>A copy of each directory is cached, so the next build transfers only the changes.
  */

@@ -15,7 +15,7 @@ public interface BuildNodes {
     /** Returns those that run programs of all these platforms, the best first. */
     List<BuildNode> supporting(Collection<OciPlatform> platforms);
 
-    /** A node whose builder is reachable over the BuildKitServer protocol. */
+    /** A node whose builder is reachable over the BuildKit protocol. */
     interface BuildNode {
         /** Returns what users call it. */
         String name();

@@ -58,8 +58,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the build for one platform on another node.
  *
- * <p>This node acts as a BuildKitServer client of the other node and relays the user's session, so that files and
- * secrets go to the node that needs them. Only the layers that are missing locally are fetched from the result.
+ * <p>This node acts as a BuildKit client of the other node and relays the user's session, so that files and secrets go
+ * to the node that needs them. Only the layers that are missing locally are fetched from the result.
  */
 final class RemoteBuild {
     private static final int PIECE_BYTES = 1 << 20;

@@ -46,8 +46,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A BuildKitServer session: the connection over which a build requests files, secrets, SSH agents and registry
- * credentials from the client.
+ * A BuildKit session: the connection over which a build requests files, secrets, SSH agents and registry credentials
+ * from the client.
  */
 public final class ClientSession implements AutoCloseable {
     private static final int MESSAGE_BYTES_MAX = 16 << 20;

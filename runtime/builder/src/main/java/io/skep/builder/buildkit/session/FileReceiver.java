@@ -26,8 +26,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receiving side of BuildKitServer's file sync protocol. The sender lists all files, and the requested ones arrive
- * in chunks, several at a time, while the listing continues.
+ * The receiving side of BuildKit's file sync protocol. The sender lists all files, and the requested ones arrive in
+ * chunks, several at a time, while the listing continues.
  *
  * <p>Unchanged files are not requested, and files that the client no longer has are deleted. A modification time
  * without a fractional second was set by a tool such as an archive extractor and says nothing about the contents, so

@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The sending side of BuildKitServer's file sync protocol. It lists all files, each directory before its contents, and
- * then sends those that the client requests.
+ * The sending side of BuildKit's file sync protocol. It lists all files, each directory before its contents, and then
+ * sends those that the client requests.
  *
  * <p>The files must not change during the transfer. Symbolic links are not followed.
  */

@@ -2,7 +2,7 @@ package io.skep.builder.buildkit.session;
 
 import io.skep.engine.file.TreeArchive.Status;
 
-/** Converts between Linux file modes and Go's {@code os.FileMode}, which BuildKitServer clients use. */
+/** Converts between Linux file modes and Go's {@code os.FileMode}, which BuildKit clients use. */
 final class GoFileMode {
     static final int DIRECTORY = 1 << 31;
     static final int LINK = 1 << 27;

@@ -1,0 +1,71 @@
+package io.skep.architecture;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toSet;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.architecture.ClassGraph.Reference;
+import io.skep.architecture.ClassGraph.Type;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Checks the dependency rules that Maven cannot: between packages, and between the groups of modules. */
+class PackageOrderTest {
+    private static final ClassGraph GRAPH = new ClassGraph();
+
+    /** The other groups that the modules of a group may use. */
+    private static final Map<String, List<String>> ALLOWED_GROUPS = Map.of(
+            "base", List.of(),
+            "cluster", List.of("base"),
+            "runtime", List.of("base"),
+            "server", List.of("base", "cluster", "runtime"),
+            "client", List.of("base", "cluster", "runtime", "server"),
+            "testing", List.of("base", "cluster", "runtime", "server", "client"));
+
+    @Test
+    void packagesFormNoCycle() {
+        Map<String, Set<String>> uses = GRAPH.references().stream()
+                .collect(groupingBy(
+                        each -> each.from().packageName(),
+                        mapping(each -> each.to().packageName(), toSet())));
+        assertThat(uses.get("io.skep.network")).contains("io.skep.network.kernel");
+        assertThat(GRAPH.references())
+                .filteredOn(each -> !each.from().packageName().equals(each.to().packageName()))
+                .filteredOn(each ->
+                        reaches(uses, each.to().packageName(), each.from().packageName(), new HashSet<>()))
+                .isEmpty();
+    }
+
+    @Test
+    void groupsOfModulesUseOnlyLowerGroups() {
+        assertThat(GRAPH.references())
+                .filteredOn(each -> !group(each.from()).equals(group(each.to())))
+                .isNotEmpty()
+                .allMatch(PackageOrderTest::isAllowed);
+    }
+
+    @Test
+    void classNamesAreUnique() {
+        assertThat(GRAPH.types().stream().map(Type::simpleName).filter(name -> !name.equals("Main")))
+                .isNotEmpty()
+                .doesNotHaveDuplicates();
+    }
+
+    private static boolean isAllowed(Reference reference) {
+        return ALLOWED_GROUPS.getOrDefault(group(reference.from()), List.of()).contains(group(reference.to()));
+    }
+
+    private static String group(Type type) {
+        return type.module().substring(0, type.module().indexOf('/'));
+    }
+
+    private static boolean reaches(Map<String, Set<String>> uses, String from, String to, Set<String> seen) {
+        return from.equals(to)
+                || (seen.add(from)
+                        && uses.getOrDefault(from, Set.of()).stream().anyMatch(next -> reaches(uses, next, to, seen)));
+    }
+}

@@ -36,7 +36,7 @@ public final class FirewallFindings {
 
     private FirewallFindings() {}
 
-    /** @param dockerHost the value of {@code DOCKER_HOST} */
+    /** Returns the findings, given the value of {@code DOCKER_HOST}. */
     public static List<DoctorFinding> of(List<ListenHost> listeners, @Nullable String dockerHost) {
         List<DoctorFinding> findings = new ArrayList<>(ofRules(NetworkNamespace.ofProcess(), listeners));
         // A daemon that hangs is reported with its conditions.

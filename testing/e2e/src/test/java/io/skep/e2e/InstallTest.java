@@ -170,6 +170,9 @@ class InstallTest {
         // Neither an upgrade in place nor a copy, whose cache does not suit it any more, has anything to complain of.
         shell("tar -xz <" + archive + " && cp -r skep copy");
         assertThat(shell("copy/bin/skep --version 2>&1")).startsWith("skep ").doesNotContain("\n");
+        assertThat(shell("mv skep moved && moved/bin/skepd --version 2>&1 && mv moved skep"))
+                .startsWith("Skep version ")
+                .doesNotContain("\n");
         String places = " --config-file=etc/daemon.json --data-root=" + folder + "/data --exec-root=" + folder
                 + "/run --pidfile=" + folder + "/pid --engine=none";
         assertThat(shell("./skepd --validate" + places)).contains("tcp://0.0.0.0:" + port);

@@ -15,7 +15,6 @@ import java.util.Arrays;
  */
 public record CidrBlock(BigInteger first, int prefix, int bits) {
     static final int IPV4_BITS = 32;
-    static final int IPV6_BITS = 128;
 
     /** Larger blocks are used in their first part only, so that a distance fits a long. */
     private static final int HOST_BITS_USED_MAX = 62;

@@ -118,11 +118,6 @@ public final class NodeLoad {
         return node == null && tasks == 0;
     }
 
-    /** Returns the number of tasks that are wanted on this node. */
-    int activeTasks() {
-        return active;
-    }
-
     /** Returns what orders nodes by their active tasks, and many of those that have the same by their ids. */
     long order() {
         return (long) active << 32 | idPrefix;

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node knows of the others in its swarm, for probes.
+ * The peers that this node probes, and the settings needed to reach them.
  *
  * @param keys of gossip
  * @param dataPort UDP port of VXLAN

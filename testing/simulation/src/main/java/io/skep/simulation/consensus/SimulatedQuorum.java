@@ -169,10 +169,6 @@ public final class SimulatedQuorum {
         return history.get((int) index - 1).term();
     }
 
-    long committedLast() {
-        return history.size();
-    }
-
     /** Deposes the leader when it reaches this point for the given number of times. */
     public void arm(Moment moment, int count) {
         armed.put(moment, count);

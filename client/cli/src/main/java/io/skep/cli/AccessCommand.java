@@ -3,6 +3,7 @@ package io.skep.cli;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.CertificateDirectory;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.skep.cli;
 
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

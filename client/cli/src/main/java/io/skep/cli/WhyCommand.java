@@ -1,9 +1,9 @@
 package io.skep.cli;
 
-import static io.skep.cli.JsonFields.objects;
-import static io.skep.cli.JsonFields.printable;
-import static io.skep.cli.JsonFields.text;
-import static io.skep.cli.JsonFields.texts;
+import static io.skep.cli.engine.JsonFields.objects;
+import static io.skep.cli.engine.JsonFields.printable;
+import static io.skep.cli.engine.JsonFields.text;
+import static io.skep.cli.engine.JsonFields.texts;
 
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;

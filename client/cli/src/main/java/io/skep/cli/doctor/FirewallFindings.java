@@ -1,7 +1,7 @@
 package io.skep.cli.doctor;
 
-import io.skep.cli.JsonFields;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonTree;
 import io.skep.daemon.config.ListenHost;
 import io.skep.linux.SearchPath;

@@ -1,4 +1,4 @@
-package io.skep.cli;
+package io.skep.cli.engine;
 
 import io.skep.common.ControlCharacters;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class JsonFields {
     }
 
     /** Escapes control characters, so that a task's error message cannot control the terminal. */
-    static String printable(@Nullable Object value) {
+    public static String printable(@Nullable Object value) {
         return ControlCharacters.escape(String.valueOf(value).replaceAll("\\s+", " "));
     }
 }

@@ -78,7 +78,7 @@ class InstallTest {
         Await.until(
                 "the journal has the warning",
                 LabSwarm.SOON,
-                () -> board.shell(warnings).out().contains("level=warning msg=\"configuration not reloaded"),
+                () -> board.shell(warnings).out().contains("level=warning msg=\"failed to reload configuration"),
                 () -> board.shell("journalctl -u skepd").out());
         assertThat(board.shell(warnings).out()).doesNotContain("level=info", "<4>");
         board.shell("echo {} >/etc/skep/daemon.json").expect();

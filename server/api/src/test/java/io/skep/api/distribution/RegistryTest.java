@@ -167,7 +167,7 @@ class RegistryTest {
         assertThat(wrong.body()).contains("DIGEST_INVALID", "the 2 uploaded bytes do not match " + other);
 
         assertThat(putManifest("a", "1", manifest(other, 5, "")).body())
-                .contains("manifest references " + other + ", which has not been pushed to repository a");
+                .contains("manifest references " + other + ", which was not uploaded to repository a");
         assertThat(putManifest("a", "1", "{").statusCode()).isEqualTo(400);
         assertThat(send("GET", "/v2/A/tags/list", "", new byte[0]).body()).contains("NAME_INVALID");
         assertThat(send("GET", "/v2/a/manifests/none", "", new byte[0]).body()).contains("MANIFEST_UNKNOWN");

@@ -44,7 +44,7 @@ public final class ContentHasher {
         this.withOwners = withOwners;
     }
 
-    /** @param withOwners whether it matters whom the files belong to */
+    /** Returns the digest of the sources, including file owners if {@code withOwners} is set. */
     public static byte[] digest(CopySources files, List<Source> sources, boolean withOwners) throws IOException {
         ContentHasher all = new ContentHasher(withOwners);
         for (Source source : sources) {

@@ -66,7 +66,7 @@ public final class FileCopier {
         this.fromContext = fromContext;
     }
 
-    /** @param unpack whether archives are unpacked */
+    /** Copies the sources, and extracts those that are archives if {@code unpack} is set. */
     public void copy(CopySources files, List<Source> sources, boolean unpack) throws IOException {
         for (Source source : sources) {
             // Files are links of each other only within what was named once.

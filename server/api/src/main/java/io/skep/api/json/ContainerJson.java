@@ -36,7 +36,7 @@ public final class ContainerJson {
 
     // ---- in lists
 
-    /** @param size what it takes on the disk, or null when nobody asked */
+    /** Writes an entry of the container list. The disk usage {@code size} is null unless it was requested. */
     public static void summary(
             JsonOut out, ContainerRecord record, Container.@Nullable Size size, Instant now, ApiVersion version) {
         Config config = record.getConfig();

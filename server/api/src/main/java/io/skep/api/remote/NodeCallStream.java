@@ -20,7 +20,7 @@ public final class NodeCallStream<S, R> {
         this.call = call;
     }
 
-    /** @throws IOException when the other end is gone */
+    /** Sends a message, and throws an {@link IOException} if the peer has disconnected. */
     public void write(S message) throws IOException, InterruptedException {
         try {
             if (!call.write(message)) {

@@ -142,7 +142,7 @@ public final class Exporters {
         String registryAuth(String image);
     }
 
-    /** @throws EngineException if an exporter supports only one platform */
+    /** Throws an {@link EngineException} if an exporter supports only one platform. */
     public void requireMultiPlatformSupport() {
         for (Output each : outputs) {
             if (each.type().equals("docker")) {

@@ -48,7 +48,7 @@ public final class Provenance {
      */
     public record Request(
             boolean max, boolean v1, boolean inlineOnly, boolean reproducible, String builderId, String fileName) {
-        /** @throws EngineException for an unsupported attestation or option */
+        /** Parses the attestation options, and throws an {@link EngineException} for an unsupported one. */
         public static Optional<Request> of(FrontendOptions build) {
             build.options().forEach((name, value) -> {
                 if (name.startsWith(ATTEST)

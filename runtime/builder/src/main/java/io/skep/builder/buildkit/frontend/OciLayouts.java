@@ -34,7 +34,7 @@ public final class OciLayouts {
         this.workspace = bench;
     }
 
-    /** @param platform empty for that of this host */
+    /** Resolves a base image in an OCI layout of the client. An empty platform means that of this host. */
     public BaseImage find(String address, String platform) throws InterruptedException {
         Matcher parts = ADDRESS.matcher(address);
         if (!parts.matches()) {

@@ -22,7 +22,7 @@ final class ClassGraph {
     private static final Pattern CLASS_NAME = Pattern.compile("io/skep(?:/[a-z0-9]+)+/[A-Z]\\w*");
 
     /** A top-level class, with its module directory and its binary name, such as {@code io/skep/raft/RaftCore}. */
-    record Type(String module, String name) {
+    record MainClass(String module, String name) {
         String packageName() {
             return name.substring(0, name.lastIndexOf('/')).replace('/', '.');
         }
@@ -33,14 +33,14 @@ final class ClassGraph {
     }
 
     /** A use of one class by another. */
-    record Reference(Type from, Type to) {
+    record Reference(MainClass from, MainClass to) {
         @Override
         public String toString() {
             return from.name() + " -> " + to.name();
         }
     }
 
-    private final Map<String, Type> types = new TreeMap<>();
+    private final Map<String, MainClass> types = new TreeMap<>();
     private final List<Reference> references = new ArrayList<>();
 
     ClassGraph() {
@@ -49,7 +49,7 @@ final class ClassGraph {
             for (Path source : Project.files(sources, ".java")) {
                 String name = sources.relativize(source).toString().replace(".java", "");
                 if (!name.endsWith("package-info")) {
-                    types.put(name, new Type(module, name));
+                    types.put(name, new MainClass(module, name));
                 }
             }
         }
@@ -69,7 +69,7 @@ final class ClassGraph {
                 throw new IllegalStateException(name + " is not compiled; add " + from.module() + " to this pom.xml");
             }
             for (String each : names) {
-                Type to = types.get(each);
+                MainClass to = types.get(each);
                 if (to != null && !to.equals(from)) {
                     references.add(new Reference(from, to));
                 }
@@ -77,7 +77,7 @@ final class ClassGraph {
         });
     }
 
-    List<Type> types() {
+    List<MainClass> types() {
         return List.copyOf(types.values());
     }
 

@@ -5,8 +5,8 @@ import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.architecture.ClassGraph.MainClass;
 import io.skep.architecture.ClassGraph.Reference;
-import io.skep.architecture.ClassGraph.Type;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +50,7 @@ class PackageOrderTest {
 
     @Test
     void classNamesAreUnique() {
-        assertThat(GRAPH.types().stream().map(Type::simpleName).filter(name -> !name.equals("Main")))
+        assertThat(GRAPH.types().stream().map(MainClass::simpleName).filter(name -> !name.equals("Main")))
                 .isNotEmpty()
                 .doesNotHaveDuplicates();
     }
@@ -59,7 +59,7 @@ class PackageOrderTest {
         return ALLOWED_GROUPS.getOrDefault(group(reference.from()), List.of()).contains(group(reference.to()));
     }
 
-    private static String group(Type type) {
+    private static String group(MainClass type) {
         return type.module().substring(0, type.module().indexOf('/'));
     }
 

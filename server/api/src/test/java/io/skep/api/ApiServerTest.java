@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -189,6 +190,7 @@ public class ApiServerTest {
     }
 
     @Test
+    @Tag("privileged")
     void unixSocketIsForOwnerAndGroupAndReplacesStaleOne() throws IOException {
         Path socket = folder.resolve("api.sock");
         try (ApiServer first = new ApiServer(engine(folder), node, null)) {

@@ -16,12 +16,14 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the cached copy of a client directory across transfers. */
+@Tag("privileged")
 class FileReceiverTest {
     private static final Stat FOLDER = stat("d", GoFileMode.DIRECTORY | 0755).build();
     private static final Stat FILE = stat("d/f", 0644).setSize(3).build();

@@ -250,12 +250,13 @@ public final class RestartSupervisor implements Loop {
     }
 
     /**
-     * Returns the task that served a slot last: the newest one, unless that is left of an update that was rolled back,
-     * and an older one went on.
+     * Returns the task that served a slot last: the newest one, unless it is left over from a rolled-back update or was
+     * withdrawn before it was scheduled, and an older one kept running.
      */
     static Task lastServingTask(ClusterState state, Service service, List<Task> slot) {
         Task newest = slot.getLast();
-        if (TaskStates.isJob(service) || !TaskFreshness.isDirty(state, service, newest)) {
+        boolean withdrawn = newest.getNodeId().isEmpty() && !TaskStates.isDesired(newest);
+        if (TaskStates.isJob(service) || !(withdrawn || TaskFreshness.isDirty(state, service, newest))) {
             return newest;
         }
         return slot.reversed().stream()

@@ -123,10 +123,14 @@ public final class ClassicBuild {
         ExternalCache steps = new ExternalCache();
         for (String name : request.cacheFrom()) {
             try {
-                var _ = steps.add(engine.images(), name, request.credentials().apply(name), false);
+                var _ = steps.add(
+                        engine.images().distribution(),
+                        name,
+                        request.credentials().apply(name),
+                        false);
             } catch (IOException | EngineException e) {
                 // The steps of one that is here are known anyhow.
-                if (!request.quiet() && !engine.images().has(name)) {
+                if (!request.quiet() && !engine.images().queries().has(name)) {
                     print("[Warning] failed to import build cache from " + name + ": " + e.getMessage() + "\n");
                 }
             }

@@ -6,6 +6,7 @@ import io.skep.builder.plan.BaseImageResolver;
 import io.skep.builder.plan.BuildException;
 import io.skep.common.EngineException;
 import io.skep.engine.workspace.BuildWorkspace;
+import io.skep.image.BuildImages;
 import io.skep.image.ImageProgress;
 import io.skep.image.Images;
 import java.util.List;
@@ -21,8 +22,8 @@ public final class EngineImageResolver implements BaseImageResolver {
     private final boolean pull;
     private final UnaryOperator<String> credentials;
     private final Consumer<ImageProgress> progress;
-    private final Map<String, Images.Components> byId = new ConcurrentHashMap<>();
-    private final Map<List<String>, Images.Components> byName = new ConcurrentHashMap<>();
+    private final Map<String, BuildImages.Components> byId = new ConcurrentHashMap<>();
+    private final Map<List<String>, BuildImages.Components> byName = new ConcurrentHashMap<>();
 
     /**
      * Looks into a store of images.
@@ -43,7 +44,7 @@ public final class EngineImageResolver implements BaseImageResolver {
         try {
             // Once, so that all stages begin with the same image.
             List<String> key = List.of(name, platform);
-            Images.Components parts = byName.get(key);
+            BuildImages.Components parts = byName.get(key);
             if (parts == null) {
                 parts = fetch(name, platform);
                 byName.put(key, parts);
@@ -55,28 +56,28 @@ public final class EngineImageResolver implements BaseImageResolver {
         }
     }
 
-    private Images.Components fetch(String name, String platform) throws InterruptedException {
+    private BuildImages.Components fetch(String name, String platform) throws InterruptedException {
         if (!pull) {
             try {
-                return images.components(name, platform);
+                return images.builds().components(name, platform);
             } catch (EngineException e) {
                 if (e.kind() != EngineException.Kind.NOT_FOUND) {
                     throw e;
                 }
             }
         }
-        images.pull(name, platform, credentials.apply(name), progress);
-        return images.components(name, platform);
+        images.distribution().pull(name, platform, credentials.apply(name), progress);
+        return images.builds().components(name, platform);
     }
 
     /** Returns the digest of the manifest of an image, if it was found here. */
     public Optional<String> manifestDigest(BaseImage image) {
-        return Optional.ofNullable(byId.get(image.id())).map(Images.Components::manifestDigest);
+        return Optional.ofNullable(byId.get(image.id())).map(BuildImages.Components::manifestDigest);
     }
 
     /** Returns the files of an image that was found. */
     public BuildWorkspace.Tree tree(BaseImage image, BuildWorkspace bench) {
-        Images.Components parts = byId.get(image.id());
+        BuildImages.Components parts = byId.get(image.id());
         if (parts == null) {
             throw new IllegalStateException("base image " + image.name() + " has not been resolved");
         }

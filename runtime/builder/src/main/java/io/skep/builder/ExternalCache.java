@@ -4,7 +4,7 @@ import io.skep.builder.context.InterruptibleDownloads;
 import io.skep.engine.workspace.BuildWorkspace;
 import io.skep.engine.workspace.BuildWorkspace.CachedLayer;
 import io.skep.engine.workspace.BuildWorkspace.Tree;
-import io.skep.image.Images;
+import io.skep.image.ImageDistribution;
 import io.skep.image.RemoteImage;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.OciJson;
@@ -60,8 +60,9 @@ public final class ExternalCache implements AutoCloseable {
      *
      * @param insecure whether the registry may lack TLS or a trusted certificate
      */
-    public int add(Images from, String name, String login, boolean insecure) throws IOException, InterruptedException {
-        RemoteImage image = from.open(name, login, insecure);
+    public int add(ImageDistribution registries, String name, String login, boolean insecure)
+            throws IOException, InterruptedException {
+        RemoteImage image = registries.open(name, login, insecure);
         images.add(image);
         return add(
                 image.config(),

@@ -7,11 +7,11 @@ import java.util.Map;
 public interface CommitSource {
     ContainerRecord record();
 
-    /** Lets nothing in the container run until the returned object is closed, if that is wanted and something does. */
-    PauseHandle pauseForCommit(boolean wanted);
+    /** Pauses the container until the handle is closed, if a pause is requested and the container is running. */
+    PauseHandle pauseForCommit(boolean requested);
 
     /** Emits a container event. */
-    void emitEvent(String action, Map<String, String> more);
+    void emitEvent(String action, Map<String, String> attributes);
 
     /** Resumes the container when closed. */
     interface PauseHandle extends AutoCloseable {

@@ -101,6 +101,27 @@ public final class ImageStore implements ImageSource {
         String chainId() {
             return LayerStore.chainId(config.diffIds());
         }
+
+        /** Returns the chain ID of each layer, from the bottom up. */
+        List<String> chainIds() {
+            List<String> chainIds = new ArrayList<>();
+            for (int i = 1; i <= config.diffIds().size(); i++) {
+                chainIds.add(LayerStore.chainId(config.diffIds().subList(0, i)));
+            }
+            return chainIds;
+        }
+
+        Map<String, String> labels() {
+            return config.config().getLabelsMap();
+        }
+
+        /** Returns the containers that were created from one of the variants. */
+        static List<ImageUsers.User> usersOf(List<Variant> variants, List<ImageUsers.User> containers) {
+            return containers.stream()
+                    .filter(each ->
+                            variants.stream().anyMatch(variant -> variant.id().equals(each.imageId())))
+                    .toList();
+        }
     }
 
     /**
@@ -113,6 +134,30 @@ public final class ImageStore implements ImageSource {
     record ResolvedImage(ContentDescriptor target, List<NameRecord> names, List<Variant> variants, Variant variant) {
         String id() {
             return variant.id();
+        }
+
+        /** Returns the names with a tag, in their familiar form and sorted. */
+        List<String> tags() {
+            return familiarNames(each -> !each.tag().isEmpty());
+        }
+
+        /** Returns the names with a digest, in their familiar form and sorted. */
+        List<String> digests() {
+            return familiarNames(each -> !each.digest().isEmpty());
+        }
+
+        boolean isDangling() {
+            return tags().isEmpty() && digests().isEmpty();
+        }
+
+        private List<String> familiarNames(Predicate<Reference> selected) {
+            return names.stream()
+                    .filter(each -> !each.isDangling())
+                    .map(NameRecord::reference)
+                    .filter(selected)
+                    .map(Reference::familiar)
+                    .sorted()
+                    .toList();
         }
     }
 
@@ -660,10 +705,8 @@ public final class ImageStore implements ImageSource {
 
     /** Returns the disk usage of each layer of an image, in bytes. */
     List<Long> layerBytes(Variant variant) {
-        List<String> diffIds = variant.config().diffIds();
         List<Long> sizes = new ArrayList<>();
-        for (int i = 0; i < diffIds.size(); i++) {
-            String chain = LayerStore.chainId(diffIds.subList(0, i + 1));
+        for (String chain : variant.chainIds()) {
             Long known = usageBytes.get(chain);
             if (known == null) {
                 known = layers.usageBytes(chain);

@@ -121,8 +121,8 @@ final class ImagesTest {
         users.clear();
         registry.fault = (exchange, body) -> false;
         registry.requests.clear();
-        for (ImageSummary each : images.list(Images.Filter.NONE, false, false)) {
-            images.remove(each.getId(), true);
+        for (ImageSummary each : images.queries().list(ImageFilter.NONE, false, false)) {
+            images.removal().remove(each.getId(), true);
         }
         // Ending the last lease makes containerd collect at once.
         store.lease("end").releaseAll("end", true);
@@ -164,13 +164,13 @@ final class ImagesTest {
 
     private List<String> pull(String name, String platform) throws InterruptedException {
         List<String> told = new CopyOnWriteArrayList<>();
-        images.pull(name, platform, "", each -> told.add(text(each)));
+        images.distribution().pull(name, platform, "", each -> told.add(text(each)));
         return told;
     }
 
     private List<String> push(String repository, String tag) throws InterruptedException {
         List<String> told = new CopyOnWriteArrayList<>();
-        images.push(repository, tag, "", "", each -> told.add(text(each)));
+        images.distribution().push(repository, tag, "", "", each -> told.add(text(each)));
         return told;
     }
 
@@ -178,24 +178,24 @@ final class ImagesTest {
     private String published(String name, TestImages.TestImage image) throws InterruptedException {
         load(TestImages.legacyArchive(image, name));
         push(name, "");
-        String digest = images.inspect(name, "", false).getRepoDigests(0);
-        images.remove(name, true);
+        String digest = images.queries().inspect(name, "", false).getRepoDigests(0);
+        images.removal().remove(name, true);
         return digest.substring(digest.indexOf('@') + 1);
     }
 
     private List<String> names() {
-        return images.list(Images.Filter.NONE, false, false).stream()
+        return images.queries().list(ImageFilter.NONE, false, false).stream()
                 .flatMap(each -> each.getRepoTagsList().stream())
                 .sorted()
                 .toList();
     }
 
     private String target(String name) {
-        return images.inspect(name, "", false).getTarget().getDigest();
+        return images.queries().inspect(name, "", false).getTarget().getDigest();
     }
 
     private List<String> available(String name) {
-        return images.inspect(name, "", true).getManifestsList().stream()
+        return images.queries().inspect(name, "", true).getManifestsList().stream()
                 .map(each -> each.getKind() + " " + each.getAvailable())
                 .toList();
     }
@@ -223,15 +223,15 @@ final class ImagesTest {
         TestImages.TestImage image = TestImages.image(base, TestImages.layer("bin/top", 700));
         String name = registry.address + "/hive/bee:one";
         assertThat(load(TestImages.legacyArchive(image, name))).containsExactly("Loaded image: " + name + "\n");
-        assertThat(images.inspect(name, "", false).getId()).isEqualTo(image.id());
+        assertThat(images.queries().inspect(name, "", false).getId()).isEqualTo(image.id());
         assertThat(push(name, ""))
                 .contains("The push refers to repository [" + registry.address + "/hive/bee]")
                 .anyMatch(each -> each.endsWith(": Pushed"))
                 .anyMatch(each -> each.startsWith("one: digest: sha256:"));
         assertThat(push(name, "")).anyMatch(each -> each.endsWith(": Layer already exists"));
-        String digest = images.inspect(name, "", false).getRepoDigests(0);
+        String digest = images.queries().inspect(name, "", false).getRepoDigests(0);
 
-        List<ImageDeletion> deletions = images.remove(name, false);
+        List<ImageDeletion> deletions = images.removal().remove(name, false);
         assertThat(deletions).extracting(ImageDeletion::getUntagged).contains(name, digest);
         assertThat(deletions).extracting(ImageDeletion::getDeleted).contains(image.id());
         assertThat(names()).isEmpty();
@@ -241,17 +241,19 @@ final class ImagesTest {
                 .contains("one: Pulling from hive/bee", "Status: Downloaded newer image for " + name)
                 .anyMatch(each -> each.endsWith(": Pull complete"));
         assertThat(pull(name)).contains("Status: Image is up to date for " + name);
-        ImageInspect inspect = images.inspect(name, "", true);
+        ImageInspect inspect = images.queries().inspect(name, "", true);
         assertThat(inspect.getId()).isEqualTo(image.id());
         assertThat(inspect.getRepoDigestsList()).containsExactly(digest);
         assertThat(inspect.getRootFs().getLayersCount()).isEqualTo(2);
         assertThat(inspect.getConfig().getLabelsMap()).containsEntry("bee", "hive");
         assertThat(inspect.getSize()).isGreaterThan(5700);
         assertThat(inspect.getManifests(0).getAvailable()).isTrue();
-        assertThat(images.history(name, "")).hasSize(3);
-        assertThat(images.history(name, "").getFirst().getTagsList()).containsExactly(name);
-        assertThat(images.inspect(digest, "", false).getId()).isEqualTo(image.id());
-        assertThat(images.inspect(image.id().substring(7, 19), "", false).getId())
+        assertThat(images.queries().history(name, "")).hasSize(3);
+        assertThat(images.queries().history(name, "").getFirst().getTagsList()).containsExactly(name);
+        assertThat(images.queries().inspect(digest, "", false).getId()).isEqualTo(image.id());
+        assertThat(images.queries()
+                        .inspect(image.id().substring(7, 19), "", false)
+                        .getId())
                 .isEqualTo(image.id());
         assertThat(store.require(name, "").chainId())
                 .isEqualTo(LayerStore.chainId(inspect.getRootFs().getLayersList()));
@@ -265,17 +267,18 @@ final class ImagesTest {
         String name = registry.address + "/attested:1";
         load(TestImages.layout(name, Map.of("amd64", image), true));
         String digest = target(name);
-        assertThat(images.inspect(name, "", true)
+        assertThat(images.queries()
+                        .inspect(name, "", true)
                         .getManifests(1)
                         .getAttestationData()
                         .getSubject())
                 .isEqualTo(Digests.of(TestImages.manifest(image)));
 
         assertThat(push(name, "")).contains("1 " + digest);
-        images.remove(name, true);
+        images.removal().remove(name, true);
         pull(name);
         byte[] saved = save(name);
-        images.remove(name, true);
+        images.removal().remove(name, true);
         load(saved);
         store.lease("collect").release(true);
         assertThat(available(name)).containsExactly("image true", "attestation true");
@@ -291,7 +294,7 @@ final class ImagesTest {
         for (String part : store.contents().sizes().keySet()) {
             others.copyFrom(images.peerBlobs(), unpushed, part);
         }
-        images.remove(image.id(), true);
+        images.removal().remove(image.id(), true);
         images = images(store, List.of(), others);
         pull(unpushed);
         assertThat(target(unpushed)).isEqualTo(digest);
@@ -309,17 +312,17 @@ final class ImagesTest {
         load(archive);
         String digest = target(name);
 
-        assertThatThrownBy(() -> images.removePlatforms(name, List.of("linux/arm64"), false))
+        assertThatThrownBy(() -> images.removal().removePlatforms(name, List.of("linux/arm64"), false))
                 .hasMessageContaining("must be forced");
-        images.removePlatforms(name, List.of("linux/arm64"), true);
+        images.removal().removePlatforms(name, List.of("linux/arm64"), true);
         assertThat(available(name)).isEqualTo(onlyAmd);
         byte[] saved = save(name);
-        images.remove(name, true);
+        images.removal().remove(name, true);
         load(saved);
         assertThat(target(name)).isEqualTo(digest);
         assertThat(push(name, "")).contains("instead of " + digest);
 
-        images.remove(name, true);
+        images.removal().remove(name, true);
         images.load(new ByteArrayInputStream(archive), List.of("linux/amd64"), _ -> {});
         store.lease("collect").release(true);
         assertThat(available(name)).isEqualTo(onlyAmd);
@@ -331,14 +334,14 @@ final class ImagesTest {
         load(TestImages.layout(name, Map.of("amd64", TestImages.image(TestImages.layer("counted", 10))), true));
         push(name, "");
         String pinned = registry.faulty + "/counted@" + target(name);
-        images.remove(name, true);
+        images.removal().remove(name, true);
         pull(name);
         images = images(store, List.of());
         registry.requests.clear();
 
         assertThat(pull(name)).contains("Status: Image is up to date for " + name);
         pull(pinned);
-        assertThat(images.distribution(name, "").platforms()).hasSize(1);
+        assertThat(images.distribution().describe(name, "").platforms()).hasSize(1);
         assertThat(registry.requests)
                 .filteredOn(each -> !each.equals("GET /v2/"))
                 .hasSize(3)
@@ -360,7 +363,7 @@ final class ImagesTest {
         String name = registry.faulty + "/hive/shared:1";
         load(TestImages.legacyArchive(image, name));
         push(name, "");
-        List<String> layers = images.components(name, "").layers().stream()
+        List<String> layers = images.builds().components(name, "").layers().stream()
                 .map(ContentDescriptor::digest)
                 .toList();
         FakeImagePeers others = new FakeImagePeers();
@@ -371,13 +374,13 @@ final class ImagesTest {
                 .isTrue();
         assertThat(images.peerBlobs().find(registry.faulty + "/hive/other:1", layers.get(0)))
                 .isEmpty();
-        images.remove(name, true);
+        images.removal().remove(name, true);
         registry.requests.clear();
 
         others.corrupt(layers.get(0));
         images = images(store, List.of(), others);
         pull(name);
-        assertThat(images.inspect(name, "", false).getId()).isEqualTo(image.id());
+        assertThat(images.queries().inspect(name, "", false).getId()).isEqualTo(image.id());
         assertThat(registry.requests)
                 .filteredOn(each -> !each.equals("GET /v2/"))
                 .containsExactlyInAnyOrder(
@@ -395,17 +398,19 @@ final class ImagesTest {
         load(TestImages.legacyArchive(built, name));
         FakeImagePeers others = new FakeImagePeers();
         for (String digest : List.of(
-                "", built.id(), images.components(name, "").layers().getFirst().digest())) {
+                "",
+                built.id(),
+                images.builds().components(name, "").layers().getFirst().digest())) {
             others.copyFrom(images.peerBlobs(), name, digest);
         }
-        images.remove(name, true);
+        images.removal().remove(name, true);
         images = images(store, List.of(), others);
 
         pull(name);
-        assertThat(images.inspect(name, "", false).getId()).isEqualTo(built.id());
+        assertThat(images.queries().inspect(name, "", false).getId()).isEqualTo(built.id());
         load(TestImages.legacyArchive(old, name));
         assertThatThrownBy(() -> pull(name)).hasMessageContaining("not found");
-        assertThat(images.inspect(name, "", false).getId())
+        assertThat(images.queries().inspect(name, "", false).getId())
                 .as("what was named here last")
                 .isEqualTo(old.id());
     }
@@ -418,23 +423,25 @@ final class ImagesTest {
         load(TestImages.layout("docker.io/library/both:1", both));
         ByteArrayOutputStream saved = new ByteArrayOutputStream();
         images.save(List.of("both:1"), List.of(), saved);
-        String digest = images.list(Images.Filter.NONE, false, false)
+        String digest = images.queries()
+                .list(ImageFilter.NONE, false, false)
                 .getFirst()
                 .getTarget()
                 .getDigest();
-        images.remove("both:1", false);
+        images.removal().remove("both:1", false);
 
         assertThat(load(TestImages.gzip(saved.toByteArray()))).containsExactly("Loaded image: both:1\n");
-        assertThat(images.list(Images.Filter.NONE, false, false)
+        assertThat(images.queries()
+                        .list(ImageFilter.NONE, false, false)
                         .getFirst()
                         .getTarget()
                         .getDigest())
                 .isEqualTo(digest);
-        assertThat(images.inspect("both:1", "linux/arm64", false).getId())
+        assertThat(images.queries().inspect("both:1", "linux/arm64", false).getId())
                 .isEqualTo(both.get("arm64").id());
-        assertThat(images.inspect("both:1", "", false).getId())
+        assertThat(images.queries().inspect("both:1", "", false).getId())
                 .isEqualTo(both.get("amd64").id());
-        images.remove("both:1", false);
+        images.removal().remove("both:1", false);
 
         Path plain = Files.createTempFile("skep", "tar");
         Path packed = Files.createTempFile("skep", "packed");
@@ -448,7 +455,7 @@ final class ImagesTest {
                                 .waitFor())
                         .isZero();
                 assertThat(load(Files.readAllBytes(packed))).containsExactly("Loaded image: both:1\n");
-                images.remove("both:1", false);
+                images.removal().remove("both:1", false);
             }
         } finally {
             Files.deleteIfExists(plain);
@@ -464,10 +471,10 @@ final class ImagesTest {
         String name = registry.address + "/both:1";
         load(TestImages.layout(name, both));
         push(name, "");
-        images.remove(name, false);
+        images.removal().remove(name, false);
 
         pull(name);
-        assertThat(images.inspect(name, "", false).getId())
+        assertThat(images.queries().inspect(name, "", false).getId())
                 .isEqualTo(both.get("amd64").id());
         assertThatThrownBy(() -> store.require(name, "linux/arm64"))
                 .hasMessageContaining("does not match the specified platform (linux/arm64)");
@@ -478,8 +485,11 @@ final class ImagesTest {
         assertThatThrownBy(() -> pull(name, "linux/s390x"))
                 .hasMessage("no matching manifest for linux/s390x in the manifest list entries")
                 .isInstanceOf(EngineException.class);
-        assertThat(images.distribution(name, "").platforms()).hasSize(2);
-        assertThat(images.list(Images.Filter.NONE, false, true).getFirst().getManifestsList())
+        assertThat(images.distribution().describe(name, "").platforms()).hasSize(2);
+        assertThat(images.queries()
+                        .list(ImageFilter.NONE, false, true)
+                        .getFirst()
+                        .getManifestsList())
                 .hasSize(2)
                 .allMatch(each -> each.getAvailable());
     }
@@ -493,15 +503,15 @@ final class ImagesTest {
         load(TestImages.legacyArchive(two, "bee:1"));
         assertThat(names()).containsExactly("bee:1", "hive/other:2");
         load(TestImages.legacyArchive(two, "hive/other:2"));
-        Images.Filter dangling =
-                new Images.Filter(List.of(), List.of(), Optional.of(true), List.of(), List.of(), List.of(), List.of());
-        assertThat(images.list(dangling, false, false))
+        ImageFilter dangling =
+                new ImageFilter(List.of(), List.of(), Optional.of(true), List.of(), List.of(), List.of(), List.of());
+        assertThat(images.queries().list(dangling, false, false))
                 .extracting(ImageSummary::getId)
                 .containsExactly(one.id());
-        assertThat(images.prune(Images.Filter.NONE).getImagesDeletedList())
+        assertThat(images.removal().prune(ImageFilter.NONE).getImagesDeletedList())
                 .extracting(ImageDeletion::getDeleted)
                 .contains(one.id());
-        assertThat(images.list(dangling, false, false)).isEmpty();
+        assertThat(images.queries().list(dangling, false, false)).isEmpty();
         assertThat(names()).containsExactly("bee:1", "hive/other:2");
     }
 
@@ -510,26 +520,26 @@ final class ImagesTest {
         TestImages.TestImage image = TestImages.image(TestImages.layer("one", 10));
         load(TestImages.legacyArchive(image, "bee:1", "wasp:1"));
         String id = image.id().substring(7, 19);
-        assertThatThrownBy(() -> images.remove(id, false))
+        assertThatThrownBy(() -> images.removal().remove(id, false))
                 .hasMessage("conflict: unable to delete " + id
                         + " (must be forced) - image is referenced in multiple repositories");
-        assertThat(images.remove("wasp:1", false)).hasSize(1);
+        assertThat(images.removal().remove("wasp:1", false)).hasSize(1);
         users.add(new User("0123456789abcdef", image.id(), false));
-        assertThatThrownBy(() -> images.remove("bee:1", false))
+        assertThatThrownBy(() -> images.removal().remove("bee:1", false))
                 .hasMessage("conflict: unable to remove repository reference \"bee:1\" (must force) - container"
                         + " 0123456789ab is using its referenced image " + id);
-        assertThatThrownBy(() -> images.remove(id, false))
+        assertThatThrownBy(() -> images.removal().remove(id, false))
                 .hasMessage("conflict: unable to delete " + id
                         + " (must be forced) - image is being used by stopped container 0123456789ab");
         users.set(0, new User("0123456789abcdef", image.id(), true));
-        assertThatThrownBy(() -> images.remove(id, true))
+        assertThatThrownBy(() -> images.removal().remove(id, true))
                 .hasMessage("conflict: unable to delete " + id
                         + " (cannot be forced) - image is being used by running container 0123456789ab");
-        assertThat(images.remove("bee:1", true)).hasSize(1);
-        assertThat(images.list(Images.Filter.NONE, false, false))
+        assertThat(images.removal().remove("bee:1", true)).hasSize(1);
+        assertThat(images.queries().list(ImageFilter.NONE, false, false))
                 .extracting(ImageSummary::getId)
                 .containsExactly(image.id());
-        assertThatThrownBy(() -> images.remove("bee:1", true)).hasMessage("No such image: bee:1");
+        assertThatThrownBy(() -> images.removal().remove("bee:1", true)).hasMessage("No such image: bee:1");
     }
 
     @Test
@@ -542,14 +552,15 @@ final class ImagesTest {
                 "linux/arm/v7",
                 List.of("CMD [\"cat\",\"/etc/hello\"]", "ENV a=\"b c\" d=e", "EXPOSE 80 81/udp", "LABEL x=y"),
                 "by hand");
-        ImageInspect inspect = images.inspect("imported:1", "", false);
+        ImageInspect inspect = images.queries().inspect("imported:1", "", false);
         assertThat(inspect.getId()).isEqualTo(id);
         assertThat(inspect.getConfig().getCmdList()).containsExactly("cat", "/etc/hello");
         assertThat(inspect.getConfig().getEnvList()).containsExactly("a=b c", "d=e");
         assertThat(inspect.getConfig().getExposedPortsList()).containsExactly("80/tcp", "81/udp");
         assertThat(inspect.getVariant()).isEqualTo("v7");
         assertThat(inspect.getRootFs().getLayersList()).containsExactly(Digests.of(files));
-        assertThat(images.history("imported:1", "").getFirst().getComment()).isEqualTo("by hand");
+        assertThat(images.queries().history("imported:1", "").getFirst().getComment())
+                .isEqualTo("by hand");
         assertThatThrownBy(() -> images.importFiles(new ByteArrayInputStream(files), "", "", "", List.of("RUN sh"), ""))
                 .hasMessage("run is not a valid change command");
     }
@@ -623,7 +634,7 @@ final class ImagesTest {
             return true;
         };
         pull(name);
-        images.remove(name, false);
+        images.removal().remove(name, false);
         registry.fault = (exchange, body) -> {
             if (!exchange.getRequestURI().getPath().contains("/blobs/")) {
                 return false;
@@ -667,7 +678,7 @@ final class ImagesTest {
         Images dyingImages = images(dyingStore, List.of());
         CompletableFuture<Void> pull = CompletableFuture.runAsync(() -> {
             try {
-                dyingImages.pull(name, "", "", each -> {});
+                dyingImages.distribution().pull(name, "", "", each -> {});
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }
@@ -780,7 +791,7 @@ final class ImagesTest {
         try (ContainerdFixture small = new ContainerdFixture(folder.resolve("in"))) {
             ImageStore full = new ImageStore(
                     small.containerd, new LayerStore(small.containerd, "overlayfs"), InstantSource.system());
-            assertThatThrownBy(() -> images(full, List.of()).pull(name, "", "", each -> {}))
+            assertThatThrownBy(() -> images(full, List.of()).distribution().pull(name, "", "", each -> {}))
                     .hasMessageContaining("no space left on device");
             assertThat(full.contents().sizes()).isEmpty();
             assertThat(full.names()).isEmpty();
@@ -820,14 +831,14 @@ final class ImagesTest {
         })) {
             String name = closed.address + "/secret:1";
             load(TestImages.legacyArchive(TestImages.image(TestImages.layer("s", 10)), name));
-            assertThatThrownBy(() -> images.push(name, "", "", "", each -> {}))
+            assertThatThrownBy(() -> images.distribution().push(name, "", "", "", each -> {}))
                     .hasMessageContaining("no basic auth credentials");
             String header = Base64.getUrlEncoder()
                     .encodeToString("{\"username\":\"bee\",\"password\":\"honey\"}".getBytes(StandardCharsets.UTF_8));
-            images.push(name, "", "", header, each -> {});
-            images.remove(name, false);
+            images.distribution().push(name, "", "", header, each -> {});
+            images.removal().remove(name, false);
             assertThatThrownBy(() -> pull(name)).hasMessageContaining("no basic auth credentials");
-            images.pull(name, "", header, each -> {});
+            images.distribution().pull(name, "", header, each -> {});
             assertThat(names()).containsExactly(name);
 
             // Other nodes are told that each part needs these credentials, and the registry is heeded for a digest.
@@ -840,14 +851,14 @@ final class ImagesTest {
                     .extracting(PeerBlobProvider.Blob::fingerprint)
                     .hasSize(3)
                     .containsOnly(RegistryCredentials.parse(header).fingerprint(closed.address + "/secret"));
-            images.remove(name, false);
+            images.removal().remove(name, false);
             images = images(store, List.of(), others);
             assertThatThrownBy(() -> pull(pinned)).hasMessageContaining("no basic auth credentials");
 
             // Being logged in does not make a public image private.
             String open = registry.address + "/open:1";
             published(open, TestImages.image(TestImages.layer("o", 10)));
-            images.pull(open, "", header, each -> {});
+            images.distribution().pull(open, "", header, each -> {});
             assertThat(images.peerBlobs().find(open, "").orElseThrow().fingerprint())
                     .isEmpty();
         }

@@ -102,7 +102,7 @@ final class PowerCutTest {
         List<Path> loaded = container("loaded", chainId());
         assertThat(loaded.get(0).resolve("bin/second")).hasContent(SECOND);
         assertThat(loaded.get(1).resolve("etc/first")).hasContent(FIRST);
-        assertThat(images.inspect("app:1", "", false).getId()).isEqualTo(IMAGE.id());
+        assertThat(images.queries().inspect("app:1", "", false).getId()).isEqualTo(IMAGE.id());
 
         Lease build = store.lease("build");
         Path written = LayerStore.upperDirectory(

@@ -84,10 +84,11 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         boolean offline = "1".equals(System.getenv("DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"));
         return (image, auth) -> {
             if (image.startsWith("sha256:")
-                    || ((offline || image.contains("@")) && engine.images().has(image))) {
+                    || ((offline || image.contains("@"))
+                            && engine.images().queries().has(image))) {
                 return;
             }
-            engine.images().pull(image, "", auth, progress -> {});
+            engine.images().distribution().pull(image, "", auth, progress -> {});
         };
     }
 

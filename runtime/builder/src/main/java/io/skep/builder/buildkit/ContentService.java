@@ -24,7 +24,7 @@ final class ContentService extends ContentGrpc.ContentImplBase {
     public void read(ReadContentRequest request, StreamObserver<ReadContentResponse> node) {
         try {
             int length = (int) Math.min(request.getSize(), PIECE_BYTES_MAX);
-            byte[] piece = engine.images().read(request.getDigest(), request.getOffset(), length);
+            byte[] piece = engine.images().builds().read(request.getDigest(), request.getOffset(), length);
             node.onNext(ReadContentResponse.newBuilder()
                     .setOffset(request.getOffset())
                     .setData(ByteString.copyFrom(piece))

@@ -14,6 +14,7 @@ import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.file.MountedRoot;
 import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.CreateContainer;
+import io.skep.image.BuildImages;
 import io.skep.image.ImageStore;
 import io.skep.image.Images;
 import io.skep.image.NewImage;
@@ -195,11 +196,11 @@ public final class BuildWorkspace implements AutoCloseable {
 
     /** Opens a connection to fetch something; nothing was sent on it yet. */
     public HttpURLConnection connect(URI uri) throws IOException {
-        return images.connect(uri);
+        return images.distribution().connect(uri);
     }
 
     /** Returns the files of an image that is here. */
-    public Tree tree(Images.Components image) {
+    public Tree tree(BuildImages.Components image) {
         return bases.computeIfAbsent(image.manifestDigest(), manifest -> {
             lease.addContent(manifest);
             if (!image.diffIds().isEmpty()) {
@@ -390,7 +391,7 @@ public final class BuildWorkspace implements AutoCloseable {
      */
     public Tree fetch(Supplier<InputStream> from, ContentDescriptor layer, String diffId, Tree on)
             throws IOException, InterruptedException {
-        images.ingest(layer, from, lease);
+        images.builds().ingest(layer, from, lease);
         return unpacked(layer, diffId, on);
     }
 
@@ -418,7 +419,7 @@ public final class BuildWorkspace implements AutoCloseable {
      * @return its id
      */
     public String storeImage(NewImage image, List<String> names) throws InterruptedException {
-        return images.create(image, names, lease);
+        return images.builds().create(image, names, lease);
     }
 
     public BuildContents contents() {

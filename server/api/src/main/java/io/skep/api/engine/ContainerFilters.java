@@ -183,7 +183,7 @@ public final class ContainerFilters {
 
     private static Optional<ImageInspect> image(Images images, String reference) {
         try {
-            return Optional.of(images.inspect(reference, "", false));
+            return Optional.of(images.queries().inspect(reference, "", false));
         } catch (EngineException e) {
             if (e.kind() == EngineException.Kind.NOT_FOUND) {
                 return Optional.empty();

@@ -17,6 +17,8 @@ import io.skep.engine.container.Container;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ImageInspect;
 import io.skep.engine.record.ImageSummary;
+import io.skep.image.ImageDistribution;
+import io.skep.image.ImageFilter;
 import io.skep.image.ImageProgress;
 import io.skep.image.Images;
 import io.skep.image.distribution.RegistryCredentials;
@@ -72,7 +74,7 @@ public final class ImageEndpoints {
         Filters filters = call.filters("before", "dangling", "label", "label!", "reference", "since", "until");
         boolean manifests = call.flag("manifests") && call.version().compareTo(WITH_MANIFESTS) >= 0;
         List<ImageSummary> summaries = new ArrayList<>();
-        for (ImageSummary each : images().list(filter(filters), call.flag("shared-size"), manifests)) {
+        for (ImageSummary each : images().queries().list(filter(filters), call.flag("shared-size"), manifests)) {
             ImageSummary.Builder summary = each.toBuilder();
             if (call.version().compareTo(WITHOUT_VIRTUAL_SIZE) < 0) {
                 summary.setVirtualSize(each.getSize());
@@ -95,9 +97,9 @@ public final class ImageEndpoints {
         return Reply.json(RecordJson.array(summaries));
     }
 
-    private static Images.Filter filter(Filters filters) {
+    private static ImageFilter filter(Filters filters) {
         Instant now = Instant.now();
-        return new Images.Filter(
+        return new ImageFilter(
                 List.copyOf(filters.get("before")),
                 List.copyOf(filters.get("since")),
                 filters.has("dangling") ? Optional.of(filters.flag("dangling")) : Optional.empty(),
@@ -140,10 +142,10 @@ public final class ImageEndpoints {
             throw new ApiException(400, "missing parameter: expected fromImage or fromSrc");
         }
         if (tag.isEmpty() && !isTagged(image)) {
-            return ProgressReply.of(progress -> images.pullAll(image, platform, auth(call), progress));
+            return ProgressReply.of(progress -> images.distribution().pullAll(image, platform, auth(call), progress));
         }
         String name = tag.isEmpty() ? image : image + (tag.contains(":") ? "@" : ":") + tag;
-        return ProgressReply.of(progress -> images.pull(name, platform, auth(call), progress));
+        return ProgressReply.of(progress -> images.distribution().pull(name, platform, auth(call), progress));
     }
 
     private static boolean isTagged(String name) {
@@ -153,8 +155,8 @@ public final class ImageEndpoints {
     private Reply push(Call call) throws InterruptedException {
         Images images = images();
         String platform = platform(call.query("platform"));
-        return ProgressReply.of(
-                progress -> images.push(call.path("name"), call.query("tag"), platform, auth(call), progress));
+        return ProgressReply.of(progress ->
+                images.distribution().push(call.path("name"), call.query("tag"), platform, auth(call), progress));
     }
 
     /** Reads a platform, which newer clients write as an object. */
@@ -182,7 +184,7 @@ public final class ImageEndpoints {
     private Reply inspect(Call call) {
         boolean manifests = call.flag("manifests") && call.version().compareTo(WITH_DESCRIPTORS) >= 0;
         ImageInspect.Builder inspect =
-                images().inspect(call.path("name"), platform(call.query("platform")), manifests).toBuilder();
+                images().queries().inspect(call.path("name"), platform(call.query("platform")), manifests).toBuilder();
         if (call.version().compareTo(WITHOUT_VIRTUAL_SIZE) < 0) {
             inspect.setVirtualSize(inspect.getSize());
         }
@@ -193,7 +195,8 @@ public final class ImageEndpoints {
     }
 
     private Reply history(Call call) {
-        return Reply.json(RecordJson.array(images().history(call.path("name"), platform(call.query("platform")))));
+        return Reply.json(
+                RecordJson.array(images().queries().history(call.path("name"), platform(call.query("platform")))));
     }
 
     private Reply tag(Call call) {
@@ -205,13 +208,13 @@ public final class ImageEndpoints {
         List<String> platforms = platforms(call, "platforms");
         return Reply.json(RecordJson.array(
                 platforms.isEmpty()
-                        ? images().remove(call.path("name"), call.flag("force"))
-                        : images().removePlatforms(call.path("name"), platforms, call.flag("force"))));
+                        ? images().removal().remove(call.path("name"), call.flag("force"))
+                        : images().removal().removePlatforms(call.path("name"), platforms, call.flag("force"))));
     }
 
     private Reply prune(Call call) {
-        return Reply.json(
-                RecordJson.object(images().prune(filter(call.filters("dangling", "label", "label!", "until")))));
+        return Reply.json(RecordJson.object(
+                images().removal().prune(filter(call.filters("dangling", "label", "label!", "until")))));
     }
 
     private Reply commit(Call call) throws InterruptedException {
@@ -232,7 +235,8 @@ public final class ImageEndpoints {
 
     private Reply login(Call call) throws InterruptedException {
         JsonIn request = call.json();
-        String identityToken = images().login(
+        String identityToken = images().distribution()
+                .login(
                         request.text("serveraddress"),
                         new RegistryCredentials(
                                 request.text("username"),
@@ -246,7 +250,7 @@ public final class ImageEndpoints {
     }
 
     private Reply distribution(Call call) throws InterruptedException {
-        Images.Distribution distribution = images().distribution(call.path("name"), auth(call));
+        ImageDistribution.Description distribution = images().distribution().describe(call.path("name"), auth(call));
         return Reply.json(JsonOut.object(out -> {
             RecordJson.write(out, "Descriptor", distribution.descriptor());
             out.tree(

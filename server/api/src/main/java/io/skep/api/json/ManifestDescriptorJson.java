@@ -34,7 +34,7 @@ public final class ManifestDescriptorJson {
 
     private Optional<ContentDescriptor> read(String digest, String platform) {
         try {
-            byte[] manifest = engine.images().read(digest, 0, ImageDocument.BYTES_MAX);
+            byte[] manifest = engine.images().builds().read(digest, 0, ImageDocument.BYTES_MAX);
             String mediaType = OciJson.parse(manifest).string("mediaType");
             return Optional.of(new ContentDescriptor(
                     mediaType.isEmpty() ? MediaTypes.OCI_MANIFEST : mediaType,

@@ -13,7 +13,7 @@ import io.skep.engine.container.Container;
 import io.skep.engine.record.ImageSummary;
 import io.skep.engine.record.Volume;
 import io.skep.engine.workspace.BuildWorkspace;
-import io.skep.image.Images;
+import io.skep.image.ImageFilter;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -96,7 +96,7 @@ final class DiskUsage {
                 .map(container -> container.record().getImageId())
                 .toList();
         List<Item> items = new ArrayList<>();
-        for (ImageSummary listed : engine.images().list(Images.Filter.NONE, true, false)) {
+        for (ImageSummary listed : engine.images().queries().list(ImageFilter.NONE, true, false)) {
             ImageSummary image = listed.toBuilder()
                     .setContainers(Collections.frequency(used, listed.getId()))
                     .build();
@@ -105,7 +105,7 @@ final class DiskUsage {
                     image.getSize() - image.getSharedSize(),
                     out -> out.fields(RecordJson.fields(image))));
         }
-        return new Usage(engine.images().layerBytes(), items);
+        return new Usage(engine.images().queries().layerBytes(), items);
     }
 
     private static Usage containers(Engine engine, ApiVersion version) {

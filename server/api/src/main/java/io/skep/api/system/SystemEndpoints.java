@@ -119,7 +119,7 @@ public final class SystemEndpoints {
         EngineDescription described = description();
         counts(out, described);
         boolean ready = described != null && described.ready();
-        out.number("Images", ready ? engineProvider.engine().images().count() : 0);
+        out.number("Images", ready ? engineProvider.engine().images().queries().count() : 0);
         out.text("Driver", described == null ? "none" : described.snapshotter());
         // Clients know by it where images and layers are kept.
         out.tree(

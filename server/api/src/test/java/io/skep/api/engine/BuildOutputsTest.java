@@ -138,6 +138,7 @@ class BuildOutputsTest {
                 .contains("https://ci.example/7", "pkg:docker/bb@latest?platform=linux%2F", "acacia")
                 .contains(served.engine
                         .images()
+                        .builds()
                         .components("bb", "")
                         .manifestDigest()
                         .substring("sha256:".length()))
@@ -202,6 +203,7 @@ class BuildOutputsTest {
         assertThat(run("cached")).isEqualTo(first);
         assertThat(served.engine
                         .images()
+                        .builds()
                         .components("cached", "")
                         .layers()
                         .getLast()
@@ -263,7 +265,7 @@ class BuildOutputsTest {
         built("--output=type=image,push=true,store=false,compression=uncompressed,name=" + repository);
         assertThat(pushed(repository).objects("layers").getLast().string("mediaType"))
                 .isEqualTo(MediaTypes.OCI_LAYER);
-        assertThat(served.engine.images().has(repository)).isFalse();
+        assertThat(served.engine.images().queries().has(repository)).isFalse();
 
         built(
                 "--metadata-file=" + metadata,

@@ -225,7 +225,8 @@ class BuildStepsTest {
         build("FROM bb AS made\nADD server.tar /\nFROM bb\nCOPY --from=made --chown=5 /server /\n", "-t", "able");
 
         try (BuildWorkspace bench = served.engine.newBuildWorkspace();
-                MountedRoot files = bench.open(bench.tree(served.engine.images().components("able", "")))) {
+                MountedRoot files =
+                        bench.open(bench.tree(served.engine.images().builds().components("able", "")))) {
             assertThat(LinuxFiles.extendedAttribute(files.path().resolve("server"), LinuxFiles.CAPABILITY))
                     .isEqualTo(bindsLowPorts);
         }

@@ -132,7 +132,7 @@ public final class CacheBackends {
                 var _ = feed.runAsVertex("importing cache manifest from " + source, () -> {
                     checkImport(cache);
                     return cache.type().equals(REGISTRY)
-                            ? steps.add(images, source, build.registryAuth(source), cache.isInsecure())
+                            ? steps.add(images.distribution(), source, build.registryAuth(source), cache.isInsecure())
                             : readLocal(new ClientContentStore(build.session(), source), cache, steps);
                 });
             } catch (InterruptedException e) {
@@ -208,7 +208,8 @@ public final class CacheBackends {
             new ClientContentStore(build.session(), "local:" + cache.options().get("dest"))
                     .write(writer.blobs(), workspace.contents());
         } else {
-            images.publish(manifest, cache.reference(), build.registryAuth(cache.reference()), cache.isInsecure());
+            images.distribution()
+                    .publish(manifest, cache.reference(), build.registryAuth(cache.reference()), cache.isInsecure());
         }
         return manifest;
     }

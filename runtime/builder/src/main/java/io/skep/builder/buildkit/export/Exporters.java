@@ -338,7 +338,10 @@ public final class Exporters {
         if (output.options().flag(TAR, true)) {
             boolean lists = output.type().equals("docker");
             build.session()
-                    .send(output.number(), responseFields, out -> images.export(image, output.names(), lists, out));
+                    .send(
+                            output.number(),
+                            responseFields,
+                            out -> images.builds().export(image, output.names(), lists, out));
         } else {
             // The client writes index.json from the descriptor and the names.
             new ClientContentStore(build.session(), "export").write(writer.blobs(), workspace.contents());
@@ -370,10 +373,12 @@ public final class Exporters {
                     names);
             if (output.isPushed()) {
                 for (String name : names) {
-                    images.push(name, "", "", build.registryAuth(name), each -> {});
+                    images.distribution().push(name, "", "", build.registryAuth(name), each -> {});
                 }
             }
-            digest = output.isPushed() ? images.components(names.getFirst(), "").manifestDigest() : id;
+            digest = output.isPushed()
+                    ? images.builds().components(names.getFirst(), "").manifestDigest()
+                    : id;
         } else {
             ContentDescriptor target = assemble(output, all, writer);
             store(output, target, all, workspace, images);
@@ -414,7 +419,7 @@ public final class Exporters {
                     .forEach(name -> names.add(
                             Reference.parse(name).withDigest(target.digest()).canonical()));
         }
-        images.tagIndex(target, names);
+        images.builds().tagIndex(target, names);
     }
 
     private static void push(Output output, ContentDescriptor target, Images images, ClientAccess build)
@@ -423,10 +428,10 @@ public final class Exporters {
         boolean insecure = options.flag(INSECURE, false);
         for (String name : output.names()) {
             if (insecure || !options.flag(STORE, true)) {
-                images.publish(target, name, build.registryAuth(name), insecure);
+                images.distribution().publish(target, name, build.registryAuth(name), insecure);
             } else {
                 // This also records the repository digest of the stored image.
-                images.push(name, "", "", build.registryAuth(name), each -> {});
+                images.distribution().push(name, "", "", build.registryAuth(name), each -> {});
             }
         }
     }

@@ -1,13 +1,13 @@
 package io.skep.network;
 
 import io.skep.common.EngineException;
+import io.skep.common.Subnet;
 import io.skep.engine.record.NetworkIpamConfig;
 import io.skep.engine.record.NetworkMember;
 import io.skep.engine.record.NetworkRecord;
 import io.skep.network.kernel.Firewall;
 import io.skep.network.kernel.IpAllocator;
 import io.skep.network.kernel.SubInterfaces;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.overlay.OverlayNetwork;
 import java.net.InetAddress;
 import java.util.ArrayList;

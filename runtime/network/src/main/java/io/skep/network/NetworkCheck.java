@@ -1,5 +1,6 @@
 package io.skep.network;
 
+import io.skep.common.Subnet;
 import io.skep.engine.record.Sandbox;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.network.dns.DnsClient;
@@ -10,7 +11,6 @@ import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.overlay.AllocatedAddress;
 import java.io.IOException;
 import java.net.InetAddress;

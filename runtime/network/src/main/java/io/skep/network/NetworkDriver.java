@@ -1,9 +1,9 @@
 package io.skep.network;
 
+import io.skep.common.Subnet;
 import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.overlay.OverlayEndpoint;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.skep.network;
 
 import io.skep.common.OciMount;
+import io.skep.common.Subnet;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Subnet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;

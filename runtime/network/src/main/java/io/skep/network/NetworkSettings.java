@@ -1,6 +1,6 @@
 package io.skep.network;
 
-import io.skep.network.kernel.Subnet;
+import io.skep.common.Subnet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

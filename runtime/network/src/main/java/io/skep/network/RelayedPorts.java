@@ -1,11 +1,11 @@
 package io.skep.network;
 
+import io.skep.common.Subnet;
 import io.skep.engine.record.Sandbox;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.engine.record.SandboxPort;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortReservations;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.service.PortRelay;
 import java.io.Closeable;
 import java.io.IOException;

@@ -6,10 +6,10 @@ import static io.skep.network.TestHosts.sh;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.skep.common.Subnet;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.gossip.Gossip;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.overlay.ClusterNetworks;
 import io.skep.network.overlay.EndpointAnnouncement;
 import io.skep.network.overlay.NodeNetworkConfig;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
+import io.skep.common.Subnet;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.HostConfig;
@@ -16,7 +17,6 @@ import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetlinkMonitor;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Subnet;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

@@ -1,6 +1,6 @@
 package io.skep.task;
 
-import io.skep.network.kernel.Subnet;
+import io.skep.common.Subnet;
 import io.skep.network.overlay.EndpointAnnouncement;
 import io.skep.network.service.ServiceNetwork;
 import io.skep.wire.Endpoint;

@@ -1,5 +1,6 @@
 package io.skep.control.allocator;
 
+import io.skep.common.Subnet;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import java.util.ArrayList;
@@ -9,7 +10,7 @@ import java.util.List;
 public final class HostSubnets {
     private HostSubnets() {}
 
-    static List<CidrBlock> of(ClusterState state) {
+    static List<Subnet> of(ClusterState state) {
         return state.nodes().values().stream()
                 .flatMap(node -> of(node).stream())
                 .distinct()
@@ -17,13 +18,13 @@ public final class HostSubnets {
     }
 
     /** Returns the routes that a node reports and its address, which is all that is known of a Docker Engine. */
-    public static List<CidrBlock> of(Node node) {
+    public static List<Subnet> of(Node node) {
         List<String> texts = new ArrayList<>(node.getDescription().getRoutesList());
-        texts.add(node.getStatus().getAddr() + "/" + CidrBlock.IPV4_BITS);
-        List<CidrBlock> subnets = new ArrayList<>();
+        texts.add(node.getStatus().getAddr() + "/32");
+        List<Subnet> subnets = new ArrayList<>();
         for (String text : texts) {
             try {
-                CidrBlock subnet = CidrBlock.parse(text);
+                Subnet subnet = Subnet.parseNetwork(text);
                 if (subnet.isIpv4()) {
                     subnets.add(subnet);
                 }

@@ -1,11 +1,13 @@
 package io.skep.control.allocator;
 
+import io.skep.common.Subnet;
 import io.skep.wire.Cluster;
 import io.skep.wire.Driver;
 import io.skep.wire.IPAMConfig;
 import io.skep.wire.IPAMOptions;
 import io.skep.wire.Network;
 import java.math.BigInteger;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -102,7 +104,7 @@ public final class NetworkAllocator {
      * @return the network as it is to be stored
      * @throws AllocationException when they are used up or taken
      */
-    Network allocate(Network network, Cluster cluster, List<CidrBlock> hosts) throws AllocationException {
+    Network allocate(Network network, Cluster cluster, List<Subnet> hosts) throws AllocationException {
         String driver = network.getSpec().getDriverConfig().getName();
         if (!isOverlay(driver)) {
             return network.toBuilder()
@@ -112,7 +114,7 @@ public final class NetworkAllocator {
         }
         List<IPAMConfig> configs = allocateSubnets(network, cluster, hosts);
         long ipv4Subnets = configs.stream()
-                .filter(config -> CidrBlock.parse(config.getSubnet()).isIpv4())
+                .filter(config -> Subnet.parseNetwork(config.getSubnet()).isIpv4())
                 .count();
         Driver driverConfig = network.getSpec().getDriverConfig();
         List<Long> vnis = allocateVnis(network, driverConfig, ipv4Subnets);
@@ -181,9 +183,9 @@ public final class NetworkAllocator {
     List<String> allocateRequested(Network network, List<String> wanted, String owner) throws AllocationException {
         List<String> taken = new ArrayList<>();
         for (String text : wanted) {
-            byte[] address;
+            InetAddress address;
             try {
-                address = CidrBlock.parseAddress(text);
+                address = Subnet.parseHost(text);
             } catch (IllegalArgumentException e) {
                 release(network.getId(), taken, owner);
                 throw new AllocationException("failed to allocate the requested address: " + e.getMessage());
@@ -195,14 +197,14 @@ public final class NetworkAllocator {
                         "address " + text + (pool == null ? " is outside" : " is already in use in") + " network "
                                 + network.getSpec().getAnnotations().getName());
             }
-            taken.add(pool.subnet().cidr(pool.subnet().offset(address)));
+            taken.add(new Subnet(address, pool.subnet().length()).toString());
         }
         return taken;
     }
 
     /** Takes an address with prefix length, unless somebody else has it; returns whether it is the owner's now. */
     boolean claim(String networkId, String cidr, String owner) {
-        byte[] address = CidrBlock.parseAddress(cidr);
+        InetAddress address = Subnet.parseHost(cidr);
         SubnetAddressPool pool = poolOf(networkId, address);
         return pool != null && pool.claim(address, owner);
     }
@@ -211,7 +213,7 @@ public final class NetworkAllocator {
     boolean release(String networkId, Iterable<String> cidrs, String owner) {
         boolean released = false;
         for (String cidr : cidrs) {
-            byte[] address = CidrBlock.parseAddress(cidr);
+            InetAddress address = Subnet.parseHost(cidr);
             SubnetAddressPool pool = poolOf(networkId, address);
             released |= pool != null && pool.release(address, owner);
         }
@@ -226,7 +228,7 @@ public final class NetworkAllocator {
         return found;
     }
 
-    private @Nullable SubnetAddressPool poolOf(String networkId, byte[] address) {
+    private @Nullable SubnetAddressPool poolOf(String networkId, InetAddress address) {
         for (SubnetAddressPool pool : pools.getOrDefault(networkId, List.of())) {
             if (pool.contains(address)) {
                 return pool;
@@ -235,18 +237,18 @@ public final class NetworkAllocator {
         return null;
     }
 
-    private List<IPAMConfig> allocateSubnets(Network network, Cluster cluster, List<CidrBlock> hosts)
+    private List<IPAMConfig> allocateSubnets(Network network, Cluster cluster, List<Subnet> hosts)
             throws AllocationException {
         List<IPAMConfig> configs = new ArrayList<>();
-        List<CidrBlock> own = new ArrayList<>();
+        List<Subnet> own = new ArrayList<>();
         boolean ipv4 = false;
         for (IPAMConfig wanted : network.getSpec().getIpam().getConfigsList()) {
-            CidrBlock subnet;
+            Subnet subnet;
             if (wanted.getSubnet().isEmpty()) {
                 subnet = freeSubnet(cluster, own, hosts);
             } else {
                 try {
-                    subnet = CidrBlock.parse(wanted.getSubnet());
+                    subnet = Subnet.parseNetwork(wanted.getSubnet());
                 } catch (IllegalArgumentException e) {
                     throw new AllocationException("failed to allocate the network's subnet: " + e.getMessage());
                 }
@@ -262,18 +264,18 @@ public final class NetworkAllocator {
         return configs;
     }
 
-    private static IPAMConfig resolved(IPAMConfig wanted, CidrBlock subnet) {
+    private static IPAMConfig resolved(IPAMConfig wanted, Subnet subnet) {
         IPAMConfig.Builder config = wanted.toBuilder()
                 .setFamily(subnet.isIpv4() ? IPAMConfig.AddressFamily.IPV4 : IPAMConfig.AddressFamily.IPV6)
                 .setSubnet(subnet.toString());
         if (wanted.getGateway().isEmpty()) {
-            config.setGateway(subnet.address(Math.min(1, subnet.size() - 1)));
+            config.setGateway(Subnet.text(subnet.at(Math.min(1, subnet.offsetCount() - 1))));
         }
         return config.build();
     }
 
-    private void requireFree(CidrBlock subnet, List<CidrBlock> own) throws AllocationException {
-        for (CidrBlock other : own) {
+    private void requireFree(Subnet subnet, List<Subnet> own) throws AllocationException {
+        for (Subnet other : own) {
             if (other.overlaps(subnet)) {
                 throw new AllocationException("subnet " + subnet + " overlaps with " + other);
             }
@@ -288,16 +290,16 @@ public final class NetworkAllocator {
         }
     }
 
-    private CidrBlock freeSubnet(Cluster cluster, List<CidrBlock> own, List<CidrBlock> hosts)
+    private Subnet freeSubnet(Cluster cluster, List<Subnet> own, List<Subnet> hosts)
             throws AllocationException {
-        List<CidrBlock> taken = new ArrayList<>(own);
+        List<Subnet> taken = new ArrayList<>(own);
         pools.values().forEach(list -> list.forEach(pool -> taken.add(pool.subnet())));
         int prefix = cluster.getSubnetSize() == 0 ? DEFAULT_SUBNET_PREFIX : cluster.getSubnetSize();
         List<String> defaults =
                 cluster.getDefaultAddressPoolCount() == 0 ? List.of(DEFAULT_POOL) : cluster.getDefaultAddressPoolList();
-        List<CidrBlock> avoided = new ArrayList<>(taken);
+        List<Subnet> avoided = new ArrayList<>(taken);
         avoided.addAll(hosts);
-        CidrBlock free = firstFree(defaults, prefix, avoided);
+        Subnet free = firstFree(defaults, prefix, avoided);
         if (free == null && defaults.equals(List.of(DEFAULT_POOL)) && !hosts.isEmpty()) {
             free = firstFree(List.of(SPARE_POOL), prefix, avoided);
         }
@@ -312,37 +314,32 @@ public final class NetworkAllocator {
                 + " are in use; create the network with --subnet, or remove unused networks");
     }
 
-    private static @Nullable CidrBlock firstFree(List<String> pools, int prefix, List<CidrBlock> taken) {
+    private static @Nullable Subnet firstFree(List<String> pools, int prefix, List<Subnet> taken) {
         for (String text : pools) {
-            CidrBlock pool = CidrBlock.parse(text);
-            CidrBlock candidate = new CidrBlock(pool.first(), Math.max(prefix, pool.prefix()), pool.bits());
-            while (pool.contains(candidate)) {
-                BigInteger after = endOfOverlap(candidate, taken);
-                if (after == null) {
+            Subnet pool = Subnet.parseNetwork(text);
+            int length = Math.max(prefix, pool.length());
+            BigInteger step = new Subnet(pool.address(), length).size();
+            BigInteger offset = BigInteger.ZERO;
+            while (offset.compareTo(pool.size()) < 0) {
+                Subnet candidate = new Subnet(pool.at(offset), length);
+                Subnet overlapping = firstOverlapping(candidate, taken);
+                if (overlapping == null) {
                     return candidate;
                 }
-                candidate = blockAtOrAfter(after, candidate);
+                BigInteger last = pool.distanceTo(overlapping.last());
+                offset = last.subtract(last.mod(step)).add(step);
             }
         }
         return null;
     }
 
-    private static @Nullable BigInteger endOfOverlap(CidrBlock candidate, List<CidrBlock> taken) {
-        for (CidrBlock other : taken) {
+    private static @Nullable Subnet firstOverlapping(Subnet candidate, List<Subnet> taken) {
+        for (Subnet other : taken) {
             if (other.overlaps(candidate)) {
-                return other.end();
+                return other;
             }
         }
         return null;
-    }
-
-    private static CidrBlock blockAtOrAfter(BigInteger address, CidrBlock model) {
-        int hostBits = model.bits() - model.prefix();
-        BigInteger block = address.shiftRight(hostBits).shiftLeft(hostBits);
-        if (block.compareTo(address) < 0) {
-            block = block.add(BigInteger.ONE.shiftLeft(hostBits));
-        }
-        return new CidrBlock(block, model.prefix(), model.bits());
     }
 
     private List<Long> allocateVnis(Network network, Driver driverConfig, long count) throws AllocationException {
@@ -407,13 +404,13 @@ public final class NetworkAllocator {
     private static List<SubnetAddressPool> poolsOf(List<IPAMConfig> configs) {
         List<SubnetAddressPool> pools = new ArrayList<>();
         for (IPAMConfig config : configs) {
-            CidrBlock subnet = CidrBlock.parse(config.getSubnet());
+            Subnet subnet = Subnet.parseNetwork(config.getSubnet());
             SubnetAddressPool pool = new SubnetAddressPool(
-                    subnet, config.getRange().isEmpty() ? subnet : CidrBlock.parse(config.getRange()));
+                    subnet, config.getRange().isEmpty() ? subnet : Subnet.parseNetwork(config.getRange()));
             if (!config.getGateway().isEmpty()) {
-                pool.reserve(CidrBlock.parseAddress(config.getGateway()));
+                pool.reserve(Subnet.parseHost(config.getGateway()));
             }
-            config.getReservedMap().values().forEach(address -> pool.reserve(CidrBlock.parseAddress(address)));
+            config.getReservedMap().values().forEach(address -> pool.reserve(Subnet.parseHost(address)));
             pools.add(pool);
         }
         return pools;

@@ -1,5 +1,7 @@
 package io.skep.control.allocator;
 
+import io.skep.common.Subnet;
+import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class SubnetAddressPool {
     private static final String RESERVED = "reserved";
 
-    private final CidrBlock subnet;
+    private final Subnet subnet;
     private final long rangeFirst;
     private final long rangeLast;
     private final Map<Long, String> owners = new HashMap<>();
@@ -25,25 +27,25 @@ final class SubnetAddressPool {
      *
      * @param range the part of the subnet that free addresses are taken from
      */
-    SubnetAddressPool(CidrBlock subnet, CidrBlock range) {
+    SubnetAddressPool(Subnet subnet, Subnet range) {
         this.subnet = subnet;
-        this.rangeFirst = range.first().subtract(subnet.first()).longValueExact();
-        this.rangeLast = rangeFirst + range.size() - 1;
+        this.rangeFirst = subnet.distanceTo(range.address()).longValueExact();
+        this.rangeLast = rangeFirst + range.offsetCount() - 1;
         this.next = rangeFirst;
-        if (subnet.size() > 2) {
+        if (subnet.offsetCount() > 2) {
             setOwner(0, RESERVED);
             if (subnet.isIpv4()) {
-                setOwner(subnet.size() - 1, RESERVED);
+                setOwner(subnet.offsetCount() - 1, RESERVED);
             }
         }
     }
 
-    CidrBlock subnet() {
+    Subnet subnet() {
         return subnet;
     }
 
     /** Keeps an address from being handed out; one outside the subnet is no error. */
-    void reserve(byte[] address) {
+    void reserve(InetAddress address) {
         long offset = subnet.offset(address);
         if (offset >= 0) {
             setOwner(offset, RESERVED);
@@ -51,7 +53,7 @@ final class SubnetAddressPool {
     }
 
     /** Returns whether the address belongs to this subnet, whoever owns it. */
-    boolean contains(byte[] address) {
+    boolean contains(InetAddress address) {
         return subnet.offset(address) >= 0;
     }
 
@@ -60,7 +62,7 @@ final class SubnetAddressPool {
      *
      * @return whether the owner has it now, or had it already
      */
-    boolean claim(byte[] address, String owner) {
+    boolean claim(InetAddress address, String owner) {
         long offset = subnet.offset(address);
         if (offset < 0) {
             return false;
@@ -88,11 +90,11 @@ final class SubnetAddressPool {
         }
         setOwner(offset, owner);
         next = offset == rangeLast ? rangeFirst : offset + 1;
-        return subnet.cidr(offset);
+        return new Subnet(subnet.at(offset), subnet.length()).toString();
     }
 
     /** Returns whether the owner had the address, which is free now. */
-    boolean release(byte[] address, String owner) {
+    boolean release(InetAddress address, String owner) {
         long offset = subnet.offset(address);
         if (offset < 0 || !owners.remove(offset, owner)) {
             return false;

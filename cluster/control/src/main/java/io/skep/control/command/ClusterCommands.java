@@ -1,7 +1,7 @@
 package io.skep.control.command;
 
 import com.google.protobuf.ByteString;
-import io.skep.control.allocator.CidrBlock;
+import io.skep.common.Subnet;
 import io.skep.control.cluster.ClusterKeys;
 import io.skep.control.cluster.NetworkKeys;
 import io.skep.control.cluster.NodeCertificateExpiry;
@@ -164,13 +164,13 @@ final class ClusterCommands {
                     "invalid subnet size " + prefix + ": expected a prefix length of at most " + SUBNET_PREFIX_MAX);
         }
         for (String text : cluster.getDefaultAddressPoolList()) {
-            CidrBlock pool;
+            Subnet pool;
             try {
-                pool = CidrBlock.parse(text);
+                pool = Subnet.parseNetwork(text);
             } catch (IllegalArgumentException e) {
                 throw invalid("invalid default address pool: " + e.getMessage());
             }
-            if (!pool.isIpv4() || (prefix != 0 && pool.prefix() > prefix)) {
+            if (!pool.isIpv4() || (prefix != 0 && pool.length() > prefix)) {
                 throw invalid("invalid default address pool " + text + ": expected an IPv4 subnet large enough for /"
                         + prefix + " subnets");
             }

@@ -1,6 +1,6 @@
 package io.skep.control.command;
 
-import io.skep.control.allocator.CidrBlock;
+import io.skep.common.Subnet;
 import io.skep.control.allocator.NetworkAllocator;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -30,6 +30,7 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
+import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -223,9 +224,9 @@ public final class NetworkCommands {
     }
 
     private static void checkSubnets(ClusterState state, NetworkSpec spec) {
-        List<CidrBlock> own = new ArrayList<>();
+        List<Subnet> own = new ArrayList<>();
         for (IPAMConfig config : spec.getIpam().getConfigsList()) {
-            CidrBlock subnet = config.getSubnet().isEmpty() ? null : subnet("subnet", config.getSubnet());
+            Subnet subnet = config.getSubnet().isEmpty() ? null : subnet("subnet", config.getSubnet());
             if (subnet != null) {
                 own.stream().filter(subnet::overlaps).findAny().ifPresent(other -> {
                     throw invalid("ipam configuration: subnet " + subnet + " overlaps with " + other);
@@ -233,11 +234,11 @@ public final class NetworkCommands {
                 own.add(subnet);
             }
             if (!config.getRange().isEmpty()) {
-                CidrBlock range = subnet("range", config.getRange());
+                Subnet range = subnet("range", config.getRange());
                 // A pool counts addresses from the first one, so its range must begin where such a number reaches.
                 if (subnet == null
                         || !subnet.contains(range)
-                        || subnet.offset(CidrBlock.parseAddress(config.getRange())) < 0) {
+                        || subnet.offset(Subnet.parseHost(config.getRange())) < 0) {
                     throw invalid("ipam configuration: range " + range + " is not within a subnet");
                 }
             }
@@ -249,7 +250,7 @@ public final class NetworkCommands {
         }
         for (Network other : state.networks().values()) {
             for (IPAMConfig theirs : other.getIpam().getConfigsList()) {
-                CidrBlock taken = CidrBlock.parse(theirs.getSubnet());
+                Subnet taken = Subnet.parseNetwork(theirs.getSubnet());
                 own.stream().filter(taken::overlaps).findAny().ifPresent(subnet -> {
                     throw new CommandException(
                             Code.FAILED_PRECONDITION,
@@ -260,21 +261,21 @@ public final class NetworkCommands {
         }
     }
 
-    private static CidrBlock subnet(String field, String text) {
+    private static Subnet subnet(String field, String text) {
         try {
-            return CidrBlock.parse(text);
+            return Subnet.parseNetwork(text);
         } catch (IllegalArgumentException e) {
             throw invalid("ipam configuration: invalid " + field + " " + text);
         }
     }
 
-    private static void requireAddress(String field, String text, @Nullable CidrBlock subnet) {
+    private static void requireAddress(String field, String text, @Nullable Subnet subnet) {
         if (text.isEmpty()) {
             return;
         }
-        byte[] address;
+        InetAddress address;
         try {
-            address = CidrBlock.parseAddress(text);
+            address = Subnet.parseHost(text);
         } catch (IllegalArgumentException e) {
             throw invalid("ipam configuration: invalid " + field + " " + text);
         }

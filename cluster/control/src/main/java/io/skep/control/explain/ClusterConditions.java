@@ -1,7 +1,7 @@
 package io.skep.control.explain;
 
 import io.skep.common.NodeCondition;
-import io.skep.control.allocator.CidrBlock;
+import io.skep.common.Subnet;
 import io.skep.control.allocator.HostSubnets;
 import io.skep.control.command.NetworkCommands;
 import io.skep.control.model.DisplayFormat;
@@ -66,16 +66,16 @@ public final class ClusterConditions {
 
     /** Returns the subnet collisions between the overlay networks that a node is attached to and its own routes. */
     public static List<NodeConditionReport> collisions(Node node) {
-        List<CidrBlock> routes = HostSubnets.of(node);
+        List<Subnet> routes = HostSubnets.of(node);
         return node.getAttachmentsList().stream()
                 .flatMap(attachment -> collisions(attachment.getNetwork(), routes).stream())
                 .toList();
     }
 
-    private static List<NodeConditionReport> collisions(Network network, List<CidrBlock> routes) {
+    private static List<NodeConditionReport> collisions(Network network, List<Subnet> routes) {
         for (var config : network.getIpam().getConfigsList()) {
-            CidrBlock subnet = CidrBlock.parse(config.getSubnet());
-            for (CidrBlock route : routes) {
+            Subnet subnet = Subnet.parseNetwork(config.getSubnet());
+            for (Subnet route : routes) {
                 if (route.overlaps(subnet)) {
                     return List.of(collision(network, subnet, route));
                 }
@@ -84,7 +84,7 @@ public final class ClusterConditions {
         return List.of();
     }
 
-    private static NodeConditionReport collision(Network network, CidrBlock subnet, CidrBlock route) {
+    private static NodeConditionReport collision(Network network, Subnet subnet, Subnet route) {
         String name = DisplayFormat.shellQuote(nameOf(network));
         boolean ingress = network.getSpec().getIngress();
         return report(

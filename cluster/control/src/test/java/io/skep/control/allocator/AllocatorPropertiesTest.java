@@ -10,6 +10,7 @@ import static io.skep.control.ControlFixtures.world;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.Subnet;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
@@ -213,13 +214,13 @@ public class AllocatorPropertiesTest {
 
     private static void checkNetworks(ClusterState state) {
         Map<Long, String> vnis = new HashMap<>();
-        List<CidrBlock> subnets = new ArrayList<>();
+        List<Subnet> subnets = new ArrayList<>();
         for (Network network : state.networks().values()) {
             for (long vni : NetworkAllocator.vnis(network.getDriverState())) {
                 assertThat(vnis.put(vni, network.getId())).isNull();
             }
             for (IPAMConfig config : network.getIpam().getConfigsList()) {
-                CidrBlock subnet = CidrBlock.parse(config.getSubnet());
+                Subnet subnet = Subnet.parseNetwork(config.getSubnet());
                 assertThat(subnets).noneMatch(subnet::overlaps);
                 subnets.add(subnet);
             }
@@ -254,7 +255,7 @@ public class AllocatorPropertiesTest {
 
     private static boolean isFull(String networkId, ClusterState state) {
         Network network = requireNonNull(state.networks().get(networkId));
-        return CidrBlock.parse(network.getIpam().getConfigs(0).getSubnet()).size() <= 16;
+        return Subnet.parseNetwork(network.getIpam().getConfigs(0).getSubnet()).offsetCount() <= 16;
     }
 
     private static void own(
@@ -275,7 +276,7 @@ public class AllocatorPropertiesTest {
         Network network =
                 requireNonNull(state.networks().get(networkId), () -> owner + " is in a network that is gone");
         assertThat(network.getIpam().getConfigsList())
-                .anyMatch(config -> CidrBlock.parse(config.getSubnet()).offset(CidrBlock.parseAddress(bare)) >= 0);
+                .anyMatch(config -> Subnet.parseNetwork(config.getSubnet()).offset(Subnet.parseHost(bare)) >= 0);
         assertThat(owners.put(networkId + " " + bare, owner))
                 .as("address %s of network %s has one owner", bare, networkId)
                 .isNull();

@@ -1,7 +1,7 @@
 package io.skep.network.dns;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Subnet;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;

@@ -1,8 +1,8 @@
 package io.skep.network.dns;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Subnet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

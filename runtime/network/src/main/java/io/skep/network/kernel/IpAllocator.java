@@ -1,5 +1,6 @@
 package io.skep.network.kernel;
 
+import io.skep.common.Subnet;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.Collection;

@@ -1,6 +1,7 @@
 package io.skep.network.kernel;
 
 import com.google.protobuf.ByteString;
+import io.skep.common.Subnet;
 import io.skep.linux.LinuxException;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,7 @@
 package io.skep.network.overlay;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.skep.common.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.gossip.wire.PeerRecord;
@@ -10,7 +11,6 @@ import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.Pinger;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.VxlanLinks;
 import io.skep.network.overlay.JoinedNetwork.RemoteEntry;
 import io.skep.network.probe.ProbeTargets;

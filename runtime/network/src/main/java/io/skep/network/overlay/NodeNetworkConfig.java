@@ -1,8 +1,8 @@
 package io.skep.network.overlay;
 
+import io.skep.common.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.network.kernel.Ipsec;
-import io.skep.network.kernel.Subnet;
 import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.skep.network.overlay;
 
+import io.skep.common.Subnet;
 import io.skep.gossip.wire.EndpointRecord;
-import io.skep.network.kernel.Subnet;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashMap;

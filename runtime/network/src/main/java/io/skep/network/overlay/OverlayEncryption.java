@@ -1,9 +1,9 @@
 package io.skep.network.overlay;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.Ipsec;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
-import io.skep.network.kernel.Subnet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;

@@ -1,11 +1,11 @@
 package io.skep.network.overlay;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.Bridges;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.VxlanLinks;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.skep.network.overlay;
 
-import io.skep.network.kernel.Subnet;
+import io.skep.common.Subnet;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.List;

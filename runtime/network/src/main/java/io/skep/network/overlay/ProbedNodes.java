@@ -1,9 +1,9 @@
 package io.skep.network.overlay;
 
+import io.skep.common.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.overlay.JoinedNetwork.RemoteEntry;
 import io.skep.network.probe.ProbeTargets;
 import io.skep.network.service.KernelServiceNetwork;

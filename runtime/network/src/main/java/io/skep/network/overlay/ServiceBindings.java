@@ -2,11 +2,11 @@ package io.skep.network.overlay;
 
 import static java.util.Objects.requireNonNull;
 
+import io.skep.common.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.gossip.wire.PeerRecord;
 import io.skep.gossip.wire.PortConfig;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.overlay.JoinedNetwork.RemoteEntry;
 import io.skep.network.service.ServiceNetwork;
 import java.net.InetAddress;

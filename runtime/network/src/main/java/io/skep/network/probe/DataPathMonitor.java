@@ -2,8 +2,8 @@ package io.skep.network.probe;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
+import io.skep.common.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.probe.PathProbe.Peer;
 import java.io.IOException;
 import java.net.InetAddress;

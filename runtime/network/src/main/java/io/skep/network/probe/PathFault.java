@@ -1,8 +1,8 @@
 package io.skep.network.probe;
 
 import io.skep.common.NodeCondition;
+import io.skep.common.Subnet;
 import io.skep.gossip.GossipNode;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.probe.FirewallAdvice.Port;
 import io.skep.network.probe.PathProbe.Peer;
 import io.skep.network.probe.PathProbe.Replies;

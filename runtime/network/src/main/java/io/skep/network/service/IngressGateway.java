@@ -1,5 +1,6 @@
 package io.skep.network.service;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.Bridges;
 import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.Netlink;
@@ -7,7 +8,6 @@ import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.VxlanLinks;
 import java.io.IOException;
 import java.net.InetAddress;

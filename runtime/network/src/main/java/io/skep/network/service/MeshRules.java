@@ -1,6 +1,6 @@
 package io.skep.network.service;
 
-import io.skep.network.kernel.Subnet;
+import io.skep.common.Subnet;
 import io.skep.network.service.ServiceNetwork.Ingress;
 import java.net.InetAddress;
 

@@ -1,13 +1,13 @@
 package io.skep.network.service;
 
 import io.skep.common.NodeConditions;
+import io.skep.common.Subnet;
 import io.skep.network.kernel.HostVxlanLink;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.PortReservations;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.VxlanLinks;
 import io.skep.network.service.NatConnections.Filter;
 import io.skep.network.service.ServiceNetwork.Ingress;

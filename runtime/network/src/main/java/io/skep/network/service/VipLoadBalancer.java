@@ -1,9 +1,9 @@
 package io.skep.network.service;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NftablesComparison;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.service.NatConnections.Filter;
 import io.skep.network.service.ServiceNetwork.Attachment;
 import io.skep.network.service.ServiceNetwork.Backend;

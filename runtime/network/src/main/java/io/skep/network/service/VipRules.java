@@ -1,7 +1,7 @@
 package io.skep.network.service;
 
+import io.skep.common.Subnet;
 import io.skep.linux.LinuxException;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.service.ServiceNetwork.Port;
 import java.io.IOException;
 import java.net.InetAddress;

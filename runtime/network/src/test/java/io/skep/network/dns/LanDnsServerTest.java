@@ -2,8 +2,8 @@ package io.skep.network.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.PortUserLookup;
-import io.skep.network.kernel.Subnet;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;

@@ -3,10 +3,10 @@ package io.skep.network.overlay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.service.ServiceNetwork.Backend;
 import io.skep.network.service.ServiceNetwork.Location;
 import io.skep.network.service.ServiceNetwork.Port;

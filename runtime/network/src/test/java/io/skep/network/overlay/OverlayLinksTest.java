@@ -2,12 +2,12 @@ package io.skep.network.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.Subnet;
 import io.skep.network.TestHosts;
 import io.skep.network.kernel.Ipsec;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.kernel.VxlanLinks;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package io.skep.network.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.Pinger;
-import io.skep.network.kernel.Subnet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;

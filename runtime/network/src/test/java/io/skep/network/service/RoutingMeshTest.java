@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
+import io.skep.common.Subnet;
 import io.skep.network.kernel.Firewall;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.PortReservations;
-import io.skep.network.kernel.Subnet;
 import io.skep.network.service.ServiceNetwork.Ingress;
 import io.skep.network.service.ServiceNetwork.Location;
 import io.skep.network.service.ServiceNetwork.Port;

@@ -1,9 +1,9 @@
 package io.skep.api.json;
 
 import io.skep.api.http.JsonOut;
+import io.skep.common.Subnet;
 import io.skep.engine.record.NetworkIpamConfig;
 import io.skep.engine.record.NetworkRecord;
-import io.skep.network.kernel.Subnet;
 import io.skep.store.ClusterState;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;

@@ -1,9 +1,9 @@
 package io.skep.daemon.config;
 
+import io.skep.common.Subnet;
 import io.skep.engine.record.HostConfig;
 import io.skep.image.distribution.RegistrySettings;
 import io.skep.network.NetworkSettings;
-import io.skep.network.kernel.Subnet;
 import io.skep.wire.GenericResource;
 import java.nio.file.Path;
 import java.time.Duration;

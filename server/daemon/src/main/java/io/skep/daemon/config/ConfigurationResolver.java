@@ -2,6 +2,7 @@ package io.skep.daemon.config;
 
 import io.skep.api.http.ApiVersion;
 import io.skep.common.ByteSizes;
+import io.skep.common.Subnet;
 import io.skep.daemon.config.Configuration.Endpoint;
 import io.skep.daemon.config.Configuration.LogFormat;
 import io.skep.daemon.config.Configuration.LogLevel;
@@ -9,7 +10,6 @@ import io.skep.daemon.config.Configuration.TlsMode;
 import io.skep.engine.log.SyslogForwarder;
 import io.skep.image.distribution.RegistrySettings;
 import io.skep.network.NetworkSettings;
-import io.skep.network.kernel.Subnet;
 import io.skep.wire.DiscreteGenericResource;
 import io.skep.wire.GenericResource;
 import io.skep.wire.NamedGenericResource;

@@ -1,10 +1,10 @@
 package io.skep.daemon.node;
 
+import io.skep.common.Subnet;
 import io.skep.linux.HostMachine;
 import io.skep.network.NetworkFiles;
 import io.skep.network.dns.LanDnsServer;
 import io.skep.network.dns.LanDnsZone;
-import io.skep.network.kernel.Subnet;
 import io.skep.wire.ClusterNames;
 import java.io.IOException;
 import java.net.InetAddress;

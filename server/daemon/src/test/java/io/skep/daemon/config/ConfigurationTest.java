@@ -3,6 +3,7 @@ package io.skep.daemon.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.Subnet;
 import io.skep.daemon.config.Configuration.Endpoint;
 import io.skep.daemon.config.Configuration.LogFormat;
 import io.skep.daemon.config.Configuration.LogLevel;
@@ -13,7 +14,6 @@ import io.skep.engine.record.Resources;
 import io.skep.engine.record.Ulimit;
 import io.skep.image.distribution.RegistrySettings;
 import io.skep.network.NetworkSettings;
-import io.skep.network.kernel.Subnet;
 import io.skep.wire.DiscreteGenericResource;
 import io.skep.wire.GenericResource;
 import io.skep.wire.NamedGenericResource;

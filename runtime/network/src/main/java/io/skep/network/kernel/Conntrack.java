@@ -1,105 +1,154 @@
 package io.skep.network.kernel;
 
 import io.skep.linux.LinuxException;
+import io.skep.linux.LinuxSockets;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Deletes the conntrack entries of flows that began while NAT rules were missing. NAT rules see only a flow's first
- * packet, so a UDP flow would stay untranslated for as long as its client sends.
+ * Deletes conntrack entries. NAT rules see only the first packet of a flow, so a flow follows a change of the rules only
+ * once its entry is gone. Otherwise a UDP flow keeps its old destination for as long as its client sends.
  */
 public final class Conntrack {
+    /** Selects the entries of both IPv4 and IPv6. */
+    public static final int ANY_FAMILY = 0;
+
     private static final int NEW = 1 << 8;
     private static final int GET = 1 << 8 | 1;
     private static final int DELETE = 1 << 8 | 2;
-    private static final int NESTED = 0x8000;
+    private static final int NETFILTER_HEADER_BYTES = 4;
 
     // Attributes and status bits of linux/netfilter/nfnetlink_conntrack.h and nf_conntrack_common.h.
     private static final int ORIGINAL = 1;
+    private static final int REPLY = 2;
     private static final int STATUS = 3;
     private static final int ZONE = 18;
     private static final int TUPLE_ADDRESSES = 1;
     private static final int TUPLE_PROTOCOL = 2;
     private static final int SOURCE = 1;
+    private static final int DESTINATION = 2;
     private static final int SOURCE_IPV6 = 3;
+    private static final int DESTINATION_IPV6 = 4;
     private static final int PROTOCOL_NUMBER = 1;
     private static final int DESTINATION_PORT = 3;
-    private static final int REPLIED_OR_TRANSLATED = 0x02 | 0x10 | 0x20;
+    private static final int SEEN_REPLY = 0x02;
+    private static final int SOURCE_NAT = 0x10;
+    private static final int DESTINATION_NAT = 0x20;
 
     private static final Map<Integer, String> PROTOCOLS = Map.of(6, "tcp", 17, "udp", 132, "sctp");
 
     /**
-     * A flow as its client sent it.
+     * A conntrack entry.
      *
      * @param protocol tcp, udp, sctp, or empty for others
-     * @param port of the destination, or 0
+     * @param destination the destination as the client sent it, before NAT
+     * @param port the destination port before NAT, or 0
+     * @param replySource the destination after NAT
      */
-    public record Flow(String protocol, InetAddress source, int port) {}
+    public record Flow(
+            String protocol,
+            InetAddress source,
+            InetAddress destination,
+            int port,
+            InetAddress replySource,
+            int status) {
+        public boolean hasReply() {
+            return (status & SEEN_REPLY) != 0;
+        }
+
+        public boolean hasDestinationNat() {
+            return (status & DESTINATION_NAT) != 0;
+        }
+
+        boolean hasNat() {
+            return (status & (SOURCE_NAT | DESTINATION_NAT)) != 0;
+        }
+    }
 
     private Conntrack() {}
 
-    /** Deletes the selected ones among the entries that have neither a reply nor a translation. */
-    public static void deleteUntranslated(NetworkNamespace host, Predicate<Flow> selected) throws IOException {
-        host.run(() -> {
-            try (Netlink netlink = Netlink.openForNetfilter()) {
-                NetlinkMessage all = new NetlinkMessage(GET, Netlink.REQUEST | Netlink.DUMP).bytes(0, 0, 0, 0);
-                for (ByteBuffer entry : netlink.dump(all, NEW)) {
-                    int family = entry.get(entry.position());
-                    entry.position(entry.position() + 4);
-                    if ((number(entry, STATUS) & REPLIED_OR_TRANSLATED) == 0
-                            && flow(entry).filter(selected).isPresent()) {
-                        delete(netlink, family, entry);
-                    }
-                }
+    /** Deletes the selected entries of a namespace. */
+    public static void delete(NetworkNamespace namespace, Predicate<Flow> selected) throws IOException {
+        try (Netlink netlink = namespace.run(Netlink::openForNetfilter)) {
+            delete(netlink, ANY_FAMILY, selected);
+        }
+    }
+
+    /** Deletes the selected entries of an address family, through a netfilter socket. */
+    public static void delete(Netlink netlink, int family, Predicate<Flow> selected) throws IOException {
+        List<NetlinkMessage> deletions = new ArrayList<>();
+        NetlinkMessage dump = new NetlinkMessage(GET, Netlink.REQUEST | Netlink.DUMP).netfilter(family, 0);
+        // The table may be large, so only the selected entries are kept.
+        netlink.exchange(dump, NEW, entry -> {
+            int entryFamily = entry.get(entry.position());
+            List<Netlink.Attribute> attributes =
+                    Netlink.attributes(entry.position(entry.position() + NETFILTER_HEADER_BYTES));
+            if (selected.test(flow(entryFamily, attributes))) {
+                deletions.add(deletion(entryFamily, attributes));
             }
-            return true;
         });
-    }
-
-    private static Optional<Flow> flow(ByteBuffer entry) {
-        String protocol = PROTOCOLS.getOrDefault(number(entry, ORIGINAL, TUPLE_PROTOCOL, PROTOCOL_NUMBER), "");
-        int port = number(entry, ORIGINAL, TUPLE_PROTOCOL, DESTINATION_PORT);
-        return value(entry, ORIGINAL, TUPLE_ADDRESSES, SOURCE)
-                .or(() -> value(entry, ORIGINAL, TUPLE_ADDRESSES, SOURCE_IPV6))
-                .map(source -> new Flow(protocol, Netlink.address(source), port));
-    }
-
-    private static void delete(Netlink netlink, int family, ByteBuffer entry) throws IOException {
-        // Without the tuple the kernel would delete all entries.
-        NetlinkMessage message = new NetlinkMessage(DELETE, Netlink.REQUEST | Netlink.ACKNOWLEDGE)
-                .bytes(family, 0, 0, 0)
-                .attribute(ORIGINAL | NESTED, value(entry, ORIGINAL).orElseThrow());
-        value(entry, ZONE).ifPresent(zone -> message.attribute(ZONE, zone));
-        try {
-            netlink.execute(message, "delete a conntrack entry");
-        } catch (LinuxException e) {
-            if (e.errno() != LinuxException.ENOENT) {
-                throw e;
+        for (NetlinkMessage deletion : deletions) {
+            try {
+                netlink.execute(deletion, "delete a conntrack entry");
+            } catch (LinuxException e) {
+                if (e.errno() != LinuxException.ENOENT) {
+                    throw e;
+                }
             }
         }
     }
 
+    private static Flow flow(int family, List<Netlink.Attribute> entry) {
+        boolean ipv4 = family == LinuxSockets.AF_INET;
+        List<Netlink.Attribute> original = nested(entry, ORIGINAL);
+        List<Netlink.Attribute> addresses = nested(original, TUPLE_ADDRESSES);
+        List<Netlink.Attribute> protocol = nested(original, TUPLE_PROTOCOL);
+        return new Flow(
+                PROTOCOLS.getOrDefault(number(protocol, PROTOCOL_NUMBER), ""),
+                address(addresses, ipv4 ? SOURCE : SOURCE_IPV6),
+                address(addresses, ipv4 ? DESTINATION : DESTINATION_IPV6),
+                number(protocol, DESTINATION_PORT),
+                address(nested(nested(entry, REPLY), TUPLE_ADDRESSES), ipv4 ? SOURCE : SOURCE_IPV6),
+                number(entry, STATUS));
+    }
+
+    private static NetlinkMessage deletion(int family, List<Netlink.Attribute> entry) {
+        // Without the tuple the kernel would delete all entries.
+        NetlinkMessage message = new NetlinkMessage(DELETE, Netlink.REQUEST | Netlink.ACKNOWLEDGE)
+                .netfilter(family, 0)
+                .attribute(ORIGINAL | NetlinkMessage.NESTED, find(entry, ORIGINAL).orElseThrow().bytes());
+        find(entry, ZONE).ifPresent(zone -> message.attribute(ZONE, zone.bytes()));
+        return message;
+    }
+
+    private static InetAddress address(List<Netlink.Attribute> attributes, int type) {
+        return Netlink.address(find(attributes, type).orElseThrow().bytes());
+    }
+
     /** Returns a big-endian attribute, or 0. */
-    private static int number(ByteBuffer attributes, int... path) {
+    private static int number(List<Netlink.Attribute> attributes, int type) {
         int number = 0;
-        for (byte each : value(attributes, path).orElse(new byte[0])) {
+        for (byte each : find(attributes, type).map(Netlink.Attribute::bytes).orElse(new byte[0])) {
             number = number << 8 | (each & 0xff);
         }
         return number;
     }
 
-    private static Optional<byte[]> value(ByteBuffer attributes, int... path) {
-        Optional<Netlink.Attribute> found = Optional.of(new Netlink.Attribute(0, attributes));
-        for (int type : path) {
-            List<Netlink.Attribute> inner =
-                    found.map(each -> Netlink.attributes(each.value())).orElse(List.of());
-            found = inner.stream().filter(each -> each.type() == type).findFirst();
+    private static List<Netlink.Attribute> nested(List<Netlink.Attribute> attributes, int type) {
+        return find(attributes, type).map(each -> Netlink.attributes(each.value())).orElse(List.of());
+    }
+
+    private static Optional<Netlink.Attribute> find(List<Netlink.Attribute> attributes, int type) {
+        for (Netlink.Attribute each : attributes) {
+            if (each.type() == type) {
+                return Optional.of(each);
+            }
         }
-        return found.map(Netlink.Attribute::bytes);
+        return Optional.empty();
     }
 }

@@ -159,7 +159,8 @@ public final class Firewall {
                             draft -> NamespaceCommands.run(draft, text(table, wanted), "nft", "-f", "-")),
                     () -> {
                         var _ = run(text(table, wanted), "nft", "-f", "-");
-                        Conntrack.deleteUntranslated(host, wanted::mayTranslate);
+                        // Flows that began while the NAT rules were missing would stay untranslated.
+Conntrack.delete(host, flow -> !flow.hasReply() && !flow.hasNat() && wanted.mayTranslate(flow));
                     });
             differences.reconcile(
                     "rules in the host's firewall",

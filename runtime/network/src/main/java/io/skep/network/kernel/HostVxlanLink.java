@@ -276,7 +276,7 @@ public final class HostVxlanLink implements AutoCloseable {
         NetlinkMessage message = new NetlinkMessage(GET_ROUTE, Netlink.REQUEST | Netlink.DUMP)
                 .bytes(LinuxSockets.AF_INET, 0, 0, 0, 0, 0, 0, 0)
                 .number(0);
-        for (ByteBuffer each : netlink.dump(message, Netlink.NEW_ROUTE)) {
+        for (ByteBuffer each : netlink.request(message, Netlink.NEW_ROUTE)) {
             boolean isDefault = each.get(each.position() + 1) == 0;
             each.position(each.position() + ROUTE_HEADER_BYTES);
             int table = 0;
@@ -315,7 +315,7 @@ public final class HostVxlanLink implements AutoCloseable {
         NetlinkMessage message = new NetlinkMessage(GET_RULE, Netlink.REQUEST | Netlink.DUMP)
                 .bytes(LinuxSockets.AF_INET, 0, 0, 0, 0, 0, 0, 0)
                 .number(0);
-        for (ByteBuffer each : netlink.dump(message, NEW_RULE)) {
+        for (ByteBuffer each : netlink.request(message, NEW_RULE)) {
             each.position(each.position() + RULE_HEADER_BYTES);
             int mark = 0;
             int found = 0;

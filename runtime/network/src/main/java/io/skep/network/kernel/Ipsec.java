@@ -447,7 +447,7 @@ public final class Ipsec {
     private static Set<SecurityAssociation> states(Netlink netlink) throws IOException {
         Set<SecurityAssociation> states = new HashSet<>();
         NetlinkMessage all = new NetlinkMessage(GET_STATES, Netlink.REQUEST | Netlink.DUMP);
-        for (ByteBuffer each : netlink.dump(all, NEW_STATE)) {
+        for (ByteBuffer each : netlink.request(all, NEW_STATE)) {
             int start = each.position();
             if (each.getInt(start + STATE_OWNER) == MARK) {
                 int family = each.getShort(start + STATE_FAMILY);
@@ -462,7 +462,7 @@ public final class Ipsec {
     private static Set<Policy> policies(Netlink netlink) throws IOException {
         Set<Policy> policies = new HashSet<>();
         NetlinkMessage all = new NetlinkMessage(GET_POLICIES, Netlink.REQUEST | Netlink.DUMP);
-        for (ByteBuffer each : netlink.dump(all, NEW_POLICY)) {
+        for (ByteBuffer each : netlink.request(all, NEW_POLICY)) {
             int family = each.getShort(each.position() + 40);
             int port = each.duplicate().getShort(each.position() + 32) & 0xffff;
             Policy policy = new Policy(address(each, 16, family), address(each, 0, family), port);

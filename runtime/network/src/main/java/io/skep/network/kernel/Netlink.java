@@ -17,27 +17,32 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An rtnetlink client for the links, addresses and routes of the network namespace in which it was opened.
+ * A netlink socket in the network namespace in which it was opened, with the rtnetlink requests for links, addresses and routes.
  *
  * <p>Thread-safe; requests are serialized.
  */
 public final class Netlink implements AutoCloseable {
-    private static final int HEADER_BYTES = 16;
+    static final int HEADER_BYTES = 16;
 
     /** A flag of messages that are followed by others. */
     private static final int MULTIPART = 2;
 
     private static final int RECEIVE_BYTES = 1 << 16;
+
+    /** Longer requests may not fit in the default send buffer. */
+    private static final int DEFAULT_SEND_BYTES = 100_000;
+
     private static final int NAME_BYTES_MAX = 15;
 
-    static final int REQUEST = 1;
-    static final int ACKNOWLEDGE = 4;
+    public static final int REQUEST = 1;
+    public static final int ACKNOWLEDGE = 4;
     static final int EXCLUSIVE = 0x200;
-    static final int CREATE = 0x400;
-    private static final int APPEND = 0x800;
+    public static final int CREATE = 0x400;
+    public static final int APPEND = 0x800;
     static final int DUMP = 0x300;
     private static final int ERROR = 2;
     private static final int DONE = 3;
@@ -128,7 +133,8 @@ public final class Netlink implements AutoCloseable {
         return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, XFRM));
     }
 
-    static Netlink openForNetfilter() throws IOException {
+    /** Opens a netfilter socket, which saves one {@code nft} or {@code conntrack} process for each change. */
+    public static Netlink openForNetfilter() throws IOException {
         return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, NETFILTER));
     }
 
@@ -136,7 +142,7 @@ public final class Netlink implements AutoCloseable {
 
     public List<Link> links() throws IOException {
         List<Link> links = new ArrayList<>();
-        for (ByteBuffer each : dump(new NetlinkMessage(GET_LINK, REQUEST | DUMP).link(0, 0, 0, 0), NEW_LINK)) {
+        for (ByteBuffer each : request(new NetlinkMessage(GET_LINK, REQUEST | DUMP).link(0, 0, 0, 0), NEW_LINK)) {
             links.add(link(each));
         }
         return links;
@@ -167,7 +173,7 @@ public final class Netlink implements AutoCloseable {
         String name = "";
         String kind = "";
         String alias = "";
-        String hardware = "";
+        String macAddress = "";
         int master = 0;
         int mtu = 0;
         for (Attribute attribute : attributes(message)) {
@@ -176,7 +182,7 @@ public final class Netlink implements AutoCloseable {
                 case LINK_ALIAS -> alias = attribute.text();
                 case LINK_MASTER -> master = attribute.value.getInt(attribute.value.position());
                 case LINK_MTU -> mtu = attribute.value.getInt(attribute.value.position());
-                case LINK_ADDRESS -> hardware = HexFormat.ofDelimiter(":").formatHex(attribute.bytes());
+                case LINK_ADDRESS -> macAddress = HexFormat.ofDelimiter(":").formatHex(attribute.bytes());
                 case LINK_INFO -> {
                     for (Attribute inner : attributes(attribute.value)) {
                         if (inner.type == INFO_KIND) {
@@ -187,15 +193,15 @@ public final class Netlink implements AutoCloseable {
                 default -> {}
             }
         }
-        return new Link(index, name, kind, alias, master, mtu, (flags & IFF_UP) != 0, hardware);
+        return new Link(index, name, kind, alias, master, mtu, (flags & IFF_UP) != 0, macAddress);
     }
 
     /** Creates a bridge, initially down. */
-    public void addBridge(String name, byte[] hardware, int mtu) throws IOException {
+    public void addBridge(String name, byte[] macAddress, int mtu) throws IOException {
         NetlinkMessage message = new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE | CREATE | EXCLUSIVE)
                 .link(0, 0, 0, 0)
                 .attribute(LINK_NAME, validLinkName(name))
-                .attribute(LINK_ADDRESS, hardware);
+                .attribute(LINK_ADDRESS, macAddress);
         if (mtu > 0) {
             message.attribute(LINK_MTU, mtu);
         }
@@ -220,7 +226,7 @@ public final class Netlink implements AutoCloseable {
         return message.attribute(VLAN_ID, nativeShort(vlan)).end(data).end(info);
     }
 
-    /** Returns a number of 16 bits as this machine has it. */
+    /** Returns a 16-bit integer in native byte order. */
     static byte[] nativeShort(int number) {
         return ByteBuffer.allocate(Short.BYTES)
                 .order(ByteOrder.nativeOrder())
@@ -233,7 +239,7 @@ public final class Netlink implements AutoCloseable {
      *
      * @param mtu 0 for the default
      */
-    void addVeth(String name, int bridge, int mtu, String peer, byte[] peerHardware, int peerNamespace)
+    void addVeth(String name, int bridge, int mtu, String peer, byte[] peerMacAddress, int peerNamespace)
             throws IOException {
         NetlinkMessage message = new NetlinkMessage(NEW_LINK, REQUEST | ACKNOWLEDGE | CREATE | EXCLUSIVE)
                 .link(0, 0, IFF_UP, IFF_UP)
@@ -248,7 +254,7 @@ public final class Netlink implements AutoCloseable {
         int inner = message.begin(VETH_PEER);
         message.link(0, 0, 0, 0)
                 .attribute(LINK_NAME, validLinkName(peer))
-                .attribute(LINK_ADDRESS, peerHardware)
+                .attribute(LINK_ADDRESS, peerMacAddress)
                 .attribute(LINK_NAMESPACE, peerNamespace);
         if (mtu > 0) {
             message.attribute(LINK_MTU, mtu);
@@ -351,7 +357,7 @@ public final class Netlink implements AutoCloseable {
                 .number(index)
                 .attribute(ADDRESS_LOCAL, bytes)
                 .attribute(ADDRESS_ADDRESS, bytes);
-        // Programs that look for others in their network send there; two machines alone have no such address.
+        // Discovery protocols need the broadcast address; point-to-point subnets have none.
         if (address.isIpv4() && address.length() < 31) {
             message.attribute(ADDRESS_BROADCAST, address.last().getAddress());
         }
@@ -378,7 +384,7 @@ public final class Netlink implements AutoCloseable {
         NetlinkMessage message = new NetlinkMessage(GET_ADDRESS, REQUEST | DUMP)
                 .bytes(0, 0, 0, 0)
                 .number(0);
-        for (ByteBuffer each : dump(message, NEW_ADDRESS)) {
+        for (ByteBuffer each : request(message, NEW_ADDRESS)) {
             each.get();
             int length = each.get() & 0xff;
             each.getShort();
@@ -407,7 +413,7 @@ public final class Netlink implements AutoCloseable {
         NetlinkMessage message = new NetlinkMessage(GET_ROUTE, REQUEST | DUMP)
                 .bytes(0, 0, 0, 0, 0, 0, 0, 0)
                 .number(0);
-        for (ByteBuffer each : dump(message, NEW_ROUTE)) {
+        for (ByteBuffer each : request(message, NEW_ROUTE)) {
             int family = each.get();
             int length = each.get() & 0xff;
             each.getShort();
@@ -524,9 +530,14 @@ public final class Netlink implements AutoCloseable {
         return attributes;
     }
 
-    void execute(NetlinkMessage message, String operation) throws IOException {
+    /**
+     * Sends a request or a batch in which exactly one message asks for an acknowledgment, and waits for that.
+     *
+     * @param operation completes "failed to"
+     */
+    public void execute(NetlinkMessage message, String operation) throws IOException {
         try {
-            var _ = request(message, -1);
+            exchange(message, -1, _ -> {});
         } catch (LinuxException e) {
             throw new LinuxException("failed to " + operation, e.errno());
         }
@@ -543,43 +554,51 @@ public final class Netlink implements AutoCloseable {
         }
     }
 
-    List<ByteBuffer> dump(NetlinkMessage message, int type) throws IOException {
-        return request(message, type);
+    /** Sends a request and collects the responses of one type. */
+    List<ByteBuffer> request(NetlinkMessage message, int type) throws IOException {
+        List<ByteBuffer> responses = new ArrayList<>();
+        exchange(message, type, responses::add);
+        return responses;
     }
 
-    /** Sends a request and collects the responses of one type. */
-    private synchronized List<ByteBuffer> request(NetlinkMessage message, int type) throws IOException {
+    /** Sends a request and passes on each response of one type as it arrives. */
+    synchronized void exchange(NetlinkMessage message, int type, Consumer<ByteBuffer> consumer) throws IOException {
         if (closed) {
             throw new IllegalStateException("netlink socket is closed");
         }
-        int current = ++sequence;
-        LinuxSockets.send(descriptor, message.finish(current));
-        List<ByteBuffer> answers = new ArrayList<>();
+        int first = sequence + 1;
+        sequence += message.count();
+        byte[] datagram = message.finish(first);
+        if (datagram.length > DEFAULT_SEND_BYTES) {
+            LinuxSockets.setSendBufferSize(descriptor, datagram.length);
+        }
+        LinuxSockets.send(descriptor, datagram);
         while (true) {
             ByteBuffer received = ByteBuffer.wrap(LinuxSockets.receive(descriptor, RECEIVE_BYTES))
                     .order(ByteOrder.nativeOrder());
-            boolean many = false;
-            for (Response answer : responses(received)) {
-                if (answer.sequence != current) {
+            boolean complete = false;
+            for (Response response : responses(received)) {
+                if (Integer.compareUnsigned(response.sequence - first, message.count()) >= 0) {
+                    // A response to an earlier batch that failed.
                     continue;
                 }
-                if (answer.type == DONE) {
-                    return answers;
+                if (response.type == DONE) {
+                    return;
                 }
-                if (answer.type == ERROR) {
-                    int number = answer.body.remaining() < 4 ? 0 : -answer.body.getInt();
-                    if (number != 0) {
-                        throw new LinuxException("rtnetlink", number);
+                if (response.type == ERROR) {
+                    int errno = response.body.remaining() < 4 ? 0 : -response.body.getInt();
+                    if (errno != 0) {
+                        throw new LinuxException("netlink", errno);
                     }
-                    return answers;
+                    return;
                 }
-                if (answer.type == type) {
-                    answers.add(answer.body);
+                if (response.type == type) {
+                    consumer.accept(response.body);
+                    complete = (response.flags & MULTIPART) == 0;
                 }
-                many |= (answer.flags & MULTIPART) != 0;
             }
-            if (!many && !answers.isEmpty()) {
-                return answers;
+            if (complete) {
+                return;
             }
         }
     }
@@ -593,7 +612,7 @@ public final class Netlink implements AutoCloseable {
 
     /** Splits a received buffer into messages; a truncated one is skipped. */
     static List<Response> responses(ByteBuffer received) {
-        List<Response> answers = new ArrayList<>();
+        List<Response> responses = new ArrayList<>();
         while (received.remaining() >= HEADER_BYTES) {
             int start = received.position();
             int length = received.getInt();
@@ -606,13 +625,14 @@ public final class Netlink implements AutoCloseable {
             int sender = received.getInt();
             ByteBuffer body =
                     received.duplicate().order(ByteOrder.nativeOrder()).limit(start + length);
-            answers.add(new Response(type, flags, sequence, sender, body));
+            responses.add(new Response(type, flags, sequence, sender, body));
             received.position(Math.min(received.limit(), (start + length + 3) & ~3));
         }
-        return answers;
+        return responses;
     }
 
-    static int family(byte[] address) {
+    /** Returns the address family, AF_INET or AF_INET6. */
+    public static int family(byte[] address) {
         return address.length == 4 ? LinuxSockets.AF_INET : LinuxSockets.AF_INET6;
     }
 

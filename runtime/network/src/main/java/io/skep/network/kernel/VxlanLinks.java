@@ -199,7 +199,7 @@ public final class VxlanLinks {
                     .bytes(family, 0, 0, 0)
                     .number(0)
                     .number(0);
-            for (ByteBuffer each : netlink.dump(message, NEW_NEIGHBOUR)) {
+            for (ByteBuffer each : netlink.request(message, NEW_NEIGHBOUR)) {
                 each.getInt();
                 int of = each.getInt();
                 int state = each.getShort();

@@ -587,29 +587,18 @@ final class RoutingMesh {
         without(targets, reached).forEach(target -> stale.add(new Filter(null, target)));
         drained.forEach(target -> stale.add(new Filter(null, target, true)));
         targets = reached;
-        end(stale);
-    }
-
-    private void end(List<Filter> kinds) throws IOException {
-        if (!kinds.isEmpty()) {
-            host.run(() -> {
-                try (NetfilterSocket socket = NetfilterSocket.open()) {
-                    NatConnections.delete(socket, kinds);
-                }
-                return true;
-            });
-        }
+        NatConnections.delete(host, stale);
     }
 
     /** Deletes unreplied conntrack entries for these tasks, so that retransmissions reach another task. */
     void deleteUnreplied(Set<InetAddress> tasks) {
-        List<Filter> kinds = new ArrayList<>();
+        List<Filter> filters = new ArrayList<>();
         for (InetAddress task : tasks) {
-            kinds.add(new Filter(null, meshAddress(task), true));
-            kinds.add(new Filter(null, IngressGateway.meshAddress(task), true));
+            filters.add(new Filter(null, meshAddress(task), true));
+            filters.add(new Filter(null, IngressGateway.meshAddress(task), true));
         }
         try {
-            end(kinds);
+            NatConnections.delete(host, filters);
         } catch (IOException e) {
             LOG.warn("routing mesh: failed to delete conntrack entries for unreachable tasks: {}", e.getMessage());
         }

@@ -1,5 +1,6 @@
 package io.skep.network.service;
 
+import io.skep.network.kernel.Conntrack;
 import io.skep.network.kernel.Firewall;
 import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
@@ -47,16 +48,12 @@ public final class UdpFlows {
                     .addresses()
                     .values()
                     .forEach(all -> all.forEach(each -> local.add(each.address())));
-            host.run(() -> {
-                try (NetfilterSocket socket = NetfilterSocket.open()) {
-                    NatConnections.deleteUdp(
-                            socket,
-                            address -> address.isLoopbackAddress() || local.contains(address),
-                            ports,
-                            untranslatedOnly);
-                }
-                return true;
-            });
+            Conntrack.delete(
+                    host,
+                    flow -> flow.protocol().equals("udp")
+                            && ports.contains(flow.port())
+                            && !(untranslatedOnly && flow.hasDestinationNat())
+                            && (flow.destination().isLoopbackAddress() || local.contains(flow.destination())));
         } catch (IOException e) {
             LOG.warn("failed to delete conntrack entries for UDP ports {}: {}", ports, e.getMessage());
         }

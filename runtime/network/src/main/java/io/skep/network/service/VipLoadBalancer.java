@@ -138,16 +138,16 @@ final class VipLoadBalancer {
         kernel.lock();
         try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
             containers.forEach((container, attached) -> each.execute(() -> {
-                List<Filter> kinds = new ArrayList<>();
+                List<Filter> filters = new ArrayList<>();
                 attached.known.forEach((service, backends) -> {
                     if (service.network().equals(network)) {
                         backends.stream()
                                 .filter(backend -> tasks.contains(backend.address()))
-                                .forEach(backend -> kinds.add(new Filter(service.address(), backend.address(), true)));
+                                .forEach(backend -> filters.add(new Filter(service.address(), backend.address(), true)));
                     }
                 });
                 try {
-                    deleteConnections(attached, kinds);
+                    NatConnections.delete(attached.attachment.namespace(), filters);
                 } catch (IOException e) {
                     LOG.warn(
                             "load balancer: failed to delete conntrack entries for unreachable tasks in container {}: {}",
@@ -157,17 +157,6 @@ final class VipLoadBalancer {
             }));
         } finally {
             kernel.unlock();
-        }
-    }
-
-    private static void deleteConnections(AttachedContainer attached, List<Filter> kinds) throws IOException {
-        if (!kinds.isEmpty()) {
-            attached.attachment.namespace().run(() -> {
-                try (NetfilterSocket socket = NetfilterSocket.open()) {
-                    NatConnections.delete(socket, kinds);
-                }
-                return true;
-            });
         }
     }
 
@@ -259,7 +248,7 @@ final class VipLoadBalancer {
         boolean done = false;
         try {
             attached.attachment.namespace().run(() -> {
-                try (NetfilterSocket socket = NetfilterSocket.open()) {
+                try (Netlink socket = Netlink.openForNetfilter()) {
                     rules.apply(socket);
                     NatConnections.delete(socket, gone);
                 }
@@ -281,7 +270,7 @@ final class VipLoadBalancer {
                 && !attached.hasTable
                 && attached.ingress == null
                 && attached.attachment.namespace().run(() -> {
-                    try (NetfilterSocket socket = NetfilterSocket.open()) {
+                    try (Netlink socket = Netlink.openForNetfilter()) {
                         return !VipRules.tableExists(socket, true);
                     }
                 });
@@ -314,7 +303,7 @@ final class VipLoadBalancer {
                         attachment.namespace(),
                         (six ? "ip6 " : "ip ") + VipRules.TABLE,
                         draft -> draft.run(() -> {
-                            try (NetfilterSocket socket = NetfilterSocket.open()) {
+                            try (Netlink socket = Netlink.openForNetfilter()) {
                                 rules.apply(socket);
                             }
                             return true;

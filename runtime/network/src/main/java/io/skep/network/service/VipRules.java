@@ -2,6 +2,9 @@ package io.skep.network.service;
 
 import io.skep.common.Subnet;
 import io.skep.linux.LinuxException;
+import io.skep.linux.LinuxSockets;
+import io.skep.network.kernel.Netlink;
+import io.skep.network.kernel.NetlinkMessage;
 import io.skep.network.service.ServiceNetwork.Port;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -81,8 +84,8 @@ final class VipRules {
 
     /** The kernel constants that differ between IPv4 and IPv6. */
     private enum Family {
-        IPV4(NetfilterRequest.IPV4, 4, 16, 7, 3),
-        IPV6(NetfilterRequest.IPV6, 16, 24, 8, 4);
+        IPV4(LinuxSockets.AF_INET, 4, 16, 7, 3),
+        IPV6(LinuxSockets.AF_INET6, 16, 24, 8, 4);
 
         final int number;
         final int bytes;
@@ -102,14 +105,13 @@ final class VipRules {
     /** A container's link in the ingress network, and its IPv4 address there. */
     record IngressLink(String name, InetAddress address) {}
 
-    private final NetfilterRequest request = new NetfilterRequest();
+    private final NetlinkMessage request = new NetlinkMessage(BEGIN, Netlink.REQUEST).netfilter(LINK, SUBSYSTEM);
     private final Family family;
     private int maps;
 
     /** @param six whether it is about the IPv6 addresses of services, which are in a table of their own */
     VipRules(boolean six) {
         family = six ? Family.IPV6 : Family.IPV4;
-        request.message(BEGIN, 0, LINK, SUBSYSTEM);
     }
 
     /**
@@ -120,22 +122,22 @@ final class VipRules {
      */
     VipRules createTable(@Nullable IngressLink ingress, List<Port> ports) {
         // Made first, so that it can be deleted even if it is not there.
-        message(NEW_TABLE, NetfilterRequest.CREATE).text(1, TABLE);
-        message(DELETE_TABLE, 0).text(1, TABLE);
-        message(NEW_TABLE, NetfilterRequest.CREATE).text(1, TABLE);
-        message(NEW_SET, NetfilterRequest.CREATE)
-                .text(1, TABLE)
-                .text(2, SERVICES)
-                .number(3, MAP)
-                .number(4, family.type)
-                .number(5, family.bytes)
-                .number(6, TYPE_VERDICT)
-                .number(10, ++maps);
+        message(NEW_TABLE, Netlink.CREATE).attribute(1, TABLE);
+        message(DELETE_TABLE, 0).attribute(1, TABLE);
+        message(NEW_TABLE, Netlink.CREATE).attribute(1, TABLE);
+        message(NEW_SET, Netlink.CREATE)
+                .attribute(1, TABLE)
+                .attribute(2, SERVICES)
+                .bigEndian(3, MAP)
+                .bigEndian(4, family.type)
+                .bigEndian(5, family.bytes)
+                .bigEndian(6, TYPE_VERDICT)
+                .bigEndian(10, ++maps);
         hook(OUTPUT, HOOK_OUTPUT);
         rule(OUTPUT, () -> {
             // Always true; but without a rule that asks for connections the kernel follows none, and asks no chain of
             // this type. Refusals need that too.
-            expression("ct", () -> request.number(1, REGISTER).number(2, CONNECTION_DIRECTION));
+            expression("ct", () -> request.bigEndian(1, REGISTER).bigEndian(2, CONNECTION_DIRECTION));
             equal((byte) 0);
             payload(NETWORK_HEADER, family.destination, family.bytes);
             lookup(SERVICES, 0, TO_VERDICT);
@@ -159,10 +161,10 @@ final class VipRules {
             verdict(ACCEPT);
         });
         rule(chain, () -> {
-            expression("ct", () -> request.number(1, REGISTER).number(2, CONNECTION_STATE));
+            expression("ct", () -> request.bigEndian(1, REGISTER).bigEndian(2, CONNECTION_STATE));
             expression("bitwise", () -> {
-                request.number(1, REGISTER).number(2, REGISTER).number(3, Integer.BYTES);
-                value(4, NetfilterRequest.nativeInt(ESTABLISHED_OR_RELATED));
+                request.bigEndian(1, REGISTER).bigEndian(2, REGISTER).bigEndian(3, Integer.BYTES);
+                value(4, NetlinkMessage.nativeInt(ESTABLISHED_OR_RELATED));
                 value(5, new byte[Integer.BYTES]);
             });
             differs(new byte[Integer.BYTES]);
@@ -186,12 +188,12 @@ final class VipRules {
     }
 
     /** Returns whether the table exists. */
-    static boolean tableExists(NetfilterSocket socket, boolean six) throws IOException {
-        NetfilterRequest asked = new NetfilterRequest()
-                .message(GET_TABLE, NetfilterRequest.ACKNOWLEDGE, (six ? Family.IPV6 : Family.IPV4).number, 0)
-                .text(1, TABLE);
+    static boolean tableExists(Netlink socket, boolean six) throws IOException {
+        NetlinkMessage query = new NetlinkMessage(GET_TABLE, Netlink.REQUEST | Netlink.ACKNOWLEDGE)
+                .netfilter((six ? Family.IPV6 : Family.IPV4).number, 0)
+                .attribute(1, TABLE);
         try {
-            socket.exchange(asked, 1, answer -> {});
+            socket.execute(query, "look up nftables table " + TABLE);
             return true;
         } catch (LinuxException e) {
             if (e.errno() == LinuxException.ENOENT) {
@@ -203,8 +205,8 @@ final class VipRules {
 
     /** Deletes the table. */
     VipRules deleteTable() {
-        message(NEW_TABLE, NetfilterRequest.CREATE).text(1, TABLE);
-        message(DELETE_TABLE, 0).text(1, TABLE);
+        message(NEW_TABLE, Netlink.CREATE).attribute(1, TABLE);
+        message(DELETE_TABLE, 0).attribute(1, TABLE);
         return this;
     }
 
@@ -220,12 +222,12 @@ final class VipRules {
                 equal((byte) (port.published() >> 8), (byte) port.published());
                 expression(
                         "immediate",
-                        () -> request.number(1, REGISTER)
+                        () -> request.bigEndian(1, REGISTER)
                                 .nest(
                                         2,
-                                        () -> request.bytes(
+                                        () -> request.attribute(
                                                 1, new byte[] {(byte) (port.target() >> 8), (byte) port.target()})));
-                expression("redir", () -> request.number(1, REGISTER));
+                expression("redir", () -> request.bigEndian(1, REGISTER));
             });
         }
     }
@@ -247,12 +249,12 @@ final class VipRules {
     VipRules put(InetAddress service, List<InetAddress> backends, boolean known) {
         String chain = chain(service);
         if (known) {
-            message(DELETE_RULES, 0).text(1, TABLE).text(2, chain);
+            message(DELETE_RULES, 0).attribute(1, TABLE).attribute(2, chain);
         } else {
-            message(NEW_CHAIN, NetfilterRequest.CREATE).text(1, TABLE).text(3, chain);
-            message(NEW_ELEMENT, NetfilterRequest.CREATE)
-                    .text(1, TABLE)
-                    .text(2, SERVICES)
+            message(NEW_CHAIN, Netlink.CREATE).attribute(1, TABLE).attribute(3, chain);
+            message(NEW_ELEMENT, Netlink.CREATE)
+                    .attribute(1, TABLE)
+                    .attribute(2, SERVICES)
                     .nest(
                             3,
                             () -> request.nest(1, () -> {
@@ -260,39 +262,39 @@ final class VipRules {
                                 request.nest(
                                         2,
                                         () -> request.nest(
-                                                2, () -> request.number(1, GOTO).text(2, chain)));
+                                                2, () -> request.bigEndian(1, GOTO).attribute(2, chain)));
                             }));
         }
         if (backends.isEmpty()) {
             rule(chain, () -> {
                 meta(META_PROTOCOL);
                 equal((byte) TCP);
-                expression("reject", () -> request.number(1, 1).bytes(2, new byte[1]));
+                expression("reject", () -> request.bigEndian(1, 1).attribute(2, new byte[1]));
             });
             rule(
                     chain,
                     () -> expression(
-                            "reject", () -> request.number(1, 0).bytes(2, new byte[] {(byte) family.portUnreachable})));
+                            "reject", () -> request.bigEndian(1, 0).attribute(2, new byte[] {(byte) family.portUnreachable})));
             return this;
         }
         int map = ++maps;
-        message(NEW_SET, NetfilterRequest.CREATE)
-                .text(1, TABLE)
-                .text(2, ANY_MAP)
-                .number(3, MAP_WITHOUT_NAME)
-                .number(4, TYPE_INTEGER)
-                .number(5, 4)
-                .number(6, family.type)
-                .number(7, family.bytes)
-                .number(10, map)
-                .nest(9, () -> request.number(1, backends.size()));
-        message(NEW_ELEMENT, NetfilterRequest.CREATE)
-                .text(1, TABLE)
-                .text(2, ANY_MAP)
-                .number(4, map)
+        message(NEW_SET, Netlink.CREATE)
+                .attribute(1, TABLE)
+                .attribute(2, ANY_MAP)
+                .bigEndian(3, MAP_WITHOUT_NAME)
+                .bigEndian(4, TYPE_INTEGER)
+                .bigEndian(5, 4)
+                .bigEndian(6, family.type)
+                .bigEndian(7, family.bytes)
+                .bigEndian(10, map)
+                .nest(9, () -> request.bigEndian(1, backends.size()));
+        message(NEW_ELEMENT, Netlink.CREATE)
+                .attribute(1, TABLE)
+                .attribute(2, ANY_MAP)
+                .bigEndian(4, map)
                 .nest(3, () -> {
                     for (int i = 0; i < backends.size(); i++) {
-                        byte[] place = NetfilterRequest.nativeInt(i);
+                        byte[] place = NetlinkMessage.nativeInt(i);
                         byte[] address = backends.get(i).getAddress();
                         request.nest(1, () -> {
                             value(1, place);
@@ -303,44 +305,43 @@ final class VipRules {
         rule(chain, () -> {
             expression(
                     "numgen",
-                    () -> request.number(1, REGISTER)
-                            .number(2, backends.size())
-                            .number(3, 0)
-                            .number(4, 0));
+                    () -> request.bigEndian(1, REGISTER)
+                            .bigEndian(2, backends.size())
+                            .bigEndian(3, 0)
+                            .bigEndian(4, 0));
             lookup(ANY_MAP, map, REGISTER);
             expression(
-                    "nat", () -> request.number(1, 1).number(2, family.number).number(3, REGISTER));
+                    "nat", () -> request.bigEndian(1, 1).bigEndian(2, family.number).bigEndian(3, REGISTER));
         });
         return this;
     }
 
     VipRules remove(InetAddress service) {
         message(DELETE_ELEMENT, 0)
-                .text(1, TABLE)
-                .text(2, SERVICES)
+                .attribute(1, TABLE)
+                .attribute(2, SERVICES)
                 .nest(3, () -> request.nest(1, () -> value(1, service.getAddress())));
-        message(DELETE_RULES, 0).text(1, TABLE).text(2, chain(service));
-        message(DELETE_CHAIN, 0).text(1, TABLE).text(3, chain(service));
+        message(DELETE_RULES, 0).attribute(1, TABLE).attribute(2, chain(service));
+        message(DELETE_CHAIN, 0).attribute(1, TABLE).attribute(3, chain(service));
         return this;
     }
 
     /** Commits the transaction. */
-    void apply(NetfilterSocket socket) throws IOException {
-        if (request.messages() == 1) {
+    void apply(Netlink socket) throws IOException {
+        if (request.count() == 1) {
             return;
         }
-        request.acknowledge();
-        int last = request.messages();
-        request.message(END, 0, LINK, SUBSYSTEM);
-        socket.exchange(request, last, answer -> {});
+        request.requestAcknowledgment();
+        request.next(END, Netlink.REQUEST).netfilter(LINK, SUBSYSTEM);
+        socket.execute(request, "update nftables table " + TABLE);
     }
 
     private static String chain(InetAddress service) {
         return "s" + Subnet.text(service);
     }
 
-    private NetfilterRequest message(int type, int flags) {
-        return request.message(type, flags, family.number, 0);
+    private NetlinkMessage message(int type, int flags) {
+        return request.next(type, Netlink.REQUEST | flags).netfilter(family.number, 0);
     }
 
     private void hook(String chain, int hook) {
@@ -348,62 +349,62 @@ final class VipRules {
     }
 
     private void hook(String chain, int hook, String type, int priority) {
-        message(NEW_CHAIN, NetfilterRequest.CREATE)
-                .text(1, TABLE)
-                .text(3, chain)
-                .nest(4, () -> request.number(1, hook).number(2, priority))
-                .text(7, type);
+        message(NEW_CHAIN, Netlink.CREATE)
+                .attribute(1, TABLE)
+                .attribute(3, chain)
+                .nest(4, () -> request.bigEndian(1, hook).bigEndian(2, priority))
+                .attribute(7, type);
     }
 
     private void rule(String chain, Runnable expressions) {
-        message(NEW_RULE, NetfilterRequest.CREATE | NetfilterRequest.APPEND)
-                .text(1, TABLE)
-                .text(2, chain)
+        message(NEW_RULE, Netlink.CREATE | Netlink.APPEND)
+                .attribute(1, TABLE)
+                .attribute(2, chain)
                 .nest(4, expressions);
     }
 
     private void expression(String name, Runnable attributes) {
-        request.nest(1, () -> request.text(1, name).nest(2, attributes));
+        request.nest(1, () -> request.attribute(1, name).nest(2, attributes));
     }
 
     private void payload(int header, int offset, int length) {
         expression(
                 "payload",
-                () -> request.number(1, REGISTER)
-                        .number(2, header)
-                        .number(3, offset)
-                        .number(4, length));
+                () -> request.bigEndian(1, REGISTER)
+                        .bigEndian(2, header)
+                        .bigEndian(3, offset)
+                        .bigEndian(4, length));
     }
 
     private void equal(byte... value) {
-        expression("cmp", () -> request.number(1, REGISTER).number(2, 0).nest(3, () -> request.bytes(1, value)));
+        expression("cmp", () -> request.bigEndian(1, REGISTER).bigEndian(2, 0).nest(3, () -> request.attribute(1, value)));
     }
 
     private void differs(byte[] value) {
         expression(
-                "cmp", () -> request.number(1, REGISTER).number(2, NOT_EQUAL).nest(3, () -> request.bytes(1, value)));
+                "cmp", () -> request.bigEndian(1, REGISTER).bigEndian(2, NOT_EQUAL).nest(3, () -> request.attribute(1, value)));
     }
 
     private void meta(int key) {
-        expression("meta", () -> request.number(1, REGISTER).number(2, key));
+        expression("meta", () -> request.bigEndian(1, REGISTER).bigEndian(2, key));
     }
 
     private void verdict(int code) {
         expression(
                 "immediate",
-                () -> request.number(1, TO_VERDICT).nest(2, () -> request.nest(2, () -> request.number(1, code))));
+                () -> request.bigEndian(1, TO_VERDICT).nest(2, () -> request.nest(2, () -> request.bigEndian(1, code))));
     }
 
     private void lookup(String map, int id, int to) {
         expression("lookup", () -> {
-            request.text(1, map).number(2, REGISTER).number(3, to);
+            request.attribute(1, map).bigEndian(2, REGISTER).bigEndian(3, to);
             if (id != 0) {
-                request.number(4, id);
+                request.bigEndian(4, id);
             }
         });
     }
 
     private void value(int type, byte[] value) {
-        request.nest(type, () -> request.bytes(1, value));
+        request.nest(type, () -> request.attribute(1, value));
     }
 }

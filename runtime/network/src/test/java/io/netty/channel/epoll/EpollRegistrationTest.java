@@ -1,6 +1,7 @@
 package io.netty.channel.epoll;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +16,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.util.Version;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -23,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -40,8 +43,8 @@ class EpollRegistrationTest {
     private UnixDomainSocketAddress address;
 
     @BeforeEach
-    void listen(@TempDir Path folder) {
-        address = UnixDomainSocketAddress.of(folder.resolve("socket"));
+    void listen(@TempDir Path directory) {
+        address = UnixDomainSocketAddress.of(directory.resolve("socket"));
         new ServerBootstrap()
                 .group(loop)
                 .channel(EpollServerDomainSocketChannel.class)
@@ -62,6 +65,16 @@ class EpollRegistrationTest {
     @AfterEach
     void end() {
         loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+
+    @Test
+    void nettyIsTheVersionThatTheWorkaroundWasCheckedWith() {
+        assertEquals(
+                "4.2.17.Final",
+                Objects.requireNonNull(Version.identify().get("netty-transport-classes-epoll")).artifactVersion(),
+                "EpollRegistration uses Netty's internals. Run this class without the call of keepRegistered: if the other"
+                        + " tests pass, delete EpollRegistration; otherwise check it against the new AbstractEpollChannel"
+                        + " and update this version");
     }
 
     @Test

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A thread that has entered another namespace must not be reused, so each call to {@link #run} gets a new platform
  * thread. Sockets and processes created there stay in the namespace, and any thread may use them.
+ *
+ * <p>New threads inherit the namespace too, so the work must not cause the JVM to start one: it must not start a process
+ * (use {@link NamespaceCommands}), submit a task, or release a lock that a virtual thread may wait for.
  */
 public final class NetworkNamespace {
     private static final Path OF_THREAD = Path.of("/proc/thread-self/ns/net");
@@ -89,7 +92,7 @@ public final class NetworkNamespace {
         return path;
     }
 
-    /** Does something in the namespace, while the caller waits. */
+    /** Runs an action in the namespace, while the caller waits. */
     public <T> T run(Work<T> work) throws IOException {
         // A new thread inherits the namespace of its creator. The JVM creates carrier threads on whichever thread wakes
         // a virtual thread, so the caller may be in another namespace without ever having entered it.

@@ -145,7 +145,8 @@ public record Subnet(InetAddress address, int length) {
 
     /** Returns an address of the same family minus the network address. */
     public BigInteger distanceTo(InetAddress other) {
-        return new BigInteger(1, other.getAddress()).subtract(new BigInteger(1, network().address.getAddress()));
+        return new BigInteger(1, other.getAddress())
+                .subtract(new BigInteger(1, network().address.getAddress()));
     }
 
     /** Returns the address at an offset from the network address. */

@@ -93,7 +93,8 @@ class SubnetTest {
 
     @Property(seed = "1")
     void mapsAddressesToOffsets(
-            @ForAll @Size(16) byte[] address, @ForAll @IntRange(min = 1, max = 128) int prefix, @ForAll boolean ipv4) throws UnknownHostException {
+            @ForAll @Size(16) byte[] address, @ForAll @IntRange(min = 1, max = 128) int prefix, @ForAll boolean ipv4)
+            throws UnknownHostException {
         byte[] own = ipv4 ? Arrays.copyOf(address, 4) : address;
         int length = ipv4 ? (prefix + 3) / 4 : prefix;
         InetAddress member = InetAddress.getByAddress(own);

@@ -41,6 +41,8 @@ public final class LinuxSockets {
     private static final int SOL_RAW = 255;
     private static final int ICMP_FILTER = 1;
     private static final int BACKLOG = 128;
+    private static final short POLLIN = 1;
+    private static final int POLLFD_BYTES = 8;
 
     /** The size of sockaddr_storage, which holds any address. */
     private static final int ADDRESS_BYTES = 128;
@@ -57,6 +59,7 @@ public final class LinuxSockets {
     private static final MemorySegment SEND = NativeCall.function("send");
     private static final MemorySegment SENDTO = NativeCall.function("sendto");
     private static final MemorySegment RECV = NativeCall.function("recv");
+    private static final MemorySegment POLL = NativeCall.function("poll");
 
     private LinuxSockets() {}
 
@@ -236,6 +239,24 @@ public final class LinuxSockets {
                 return Optional.empty();
             }
             throw call.failure("receive");
+        }
+    }
+
+    /**
+     * Waits until one of the sockets is readable, the time has passed or a signal arrives. The wait cannot be
+     * interrupted, and a virtual thread keeps its carrier during it.
+     */
+    public static void awaitReadable(int[] descriptors, int timeoutMillis) throws LinuxException {
+        ByteBuffer requests =
+                ByteBuffer.allocate(POLLFD_BYTES * descriptors.length).order(ByteOrder.nativeOrder());
+        for (int descriptor : descriptors) {
+            requests.putInt(descriptor).putShort(POLLIN).putShort((short) 0);
+        }
+        try (NativeCall call = new NativeCall()) {
+            if (call.call(POLL, call.pointer(requests.array()), descriptors.length, timeoutMillis) < 0
+                    && call.error() != LinuxException.EINTR) {
+                throw call.failure("poll");
+            }
         }
     }
 

@@ -290,8 +290,7 @@ public final class NetworkAllocator {
         }
     }
 
-    private Subnet freeSubnet(Cluster cluster, List<Subnet> own, List<Subnet> hosts)
-            throws AllocationException {
+    private Subnet freeSubnet(Cluster cluster, List<Subnet> own, List<Subnet> hosts) throws AllocationException {
         List<Subnet> taken = new ArrayList<>(own);
         pools.values().forEach(list -> list.forEach(pool -> taken.add(pool.subnet())));
         int prefix = cluster.getSubnetSize() == 0 ? DEFAULT_SUBNET_PREFIX : cluster.getSubnetSize();

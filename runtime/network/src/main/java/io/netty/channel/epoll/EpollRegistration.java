@@ -17,8 +17,8 @@ import java.io.IOException;
  * <p>After the end of input the channel becomes edge-triggered. Otherwise the event loop would spin once the peer has
  * fully closed, because epoll keeps reporting the hang-up and Netty ignores it.
  *
- * <p>This class is in Netty's package because no public API sets a channel's epoll flags. Those internals may change
- * in any release, so {@code EpollRegistrationTest} fails on a Netty upgrade until the workaround has been checked again.
+ * <p>This class is in Netty's package because no public API sets a channel's epoll flags. Those internals may change in
+ * any release, so {@code EpollRegistrationTest} fails on a Netty upgrade until the workaround has been checked again.
  */
 public final class EpollRegistration extends ChannelInboundHandlerAdapter {
     private final AbstractEpollChannel polled;

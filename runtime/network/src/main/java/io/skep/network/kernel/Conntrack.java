@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Deletes conntrack entries. NAT rules see only the first packet of a flow, so a flow follows a change of the rules only
- * once its entry is gone. Otherwise a UDP flow keeps its old destination for as long as its client sends.
+ * Deletes conntrack entries. NAT rules see only the first packet of a flow, so a flow follows a change of the rules
+ * only once its entry is gone. Otherwise a UDP flow keeps its old destination for as long as its client sends.
  */
 public final class Conntrack {
     /** Selects the entries of both IPv4 and IPv6. */
@@ -121,7 +121,9 @@ public final class Conntrack {
         // Without the tuple the kernel would delete all entries.
         NetlinkMessage message = new NetlinkMessage(DELETE, Netlink.REQUEST | Netlink.ACKNOWLEDGE)
                 .netfilter(family, 0)
-                .attribute(ORIGINAL | NetlinkMessage.NESTED, find(entry, ORIGINAL).orElseThrow().bytes());
+                .attribute(
+                        ORIGINAL | NetlinkMessage.NESTED,
+                        find(entry, ORIGINAL).orElseThrow().bytes());
         find(entry, ZONE).ifPresent(zone -> message.attribute(ZONE, zone.bytes()));
         return message;
     }
@@ -140,7 +142,9 @@ public final class Conntrack {
     }
 
     private static List<Netlink.Attribute> nested(List<Netlink.Attribute> attributes, int type) {
-        return find(attributes, type).map(each -> Netlink.attributes(each.value())).orElse(List.of());
+        return find(attributes, type)
+                .map(each -> Netlink.attributes(each.value()))
+                .orElse(List.of());
     }
 
     private static Optional<Netlink.Attribute> find(List<Netlink.Attribute> attributes, int type) {

@@ -160,7 +160,7 @@ public final class Firewall {
                     () -> {
                         var _ = run(text(table, wanted), "nft", "-f", "-");
                         // Flows that began while the NAT rules were missing would stay untranslated.
-Conntrack.delete(host, flow -> !flow.hasReply() && !flow.hasNat() && wanted.mayTranslate(flow));
+                        Conntrack.delete(host, flow -> !flow.hasReply() && !flow.hasNat() && wanted.mayTranslate(flow));
                     });
             differences.reconcile(
                     "rules in the host's firewall",

@@ -10,6 +10,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +31,7 @@ public final class IcmpPinger implements Pinger {
 
     private final NetworkNamespace host;
 
-    /** Is in each question and comes back, so that nobody else can answer. */
+    /** A random payload that each reply must echo, so that replies to other programs do not count. */
     private final byte[] token = new byte[8];
 
     private int four = NONE;
@@ -56,7 +57,7 @@ public final class IcmpPinger implements Pinger {
         try {
             LinuxSockets.sendTo(socket(isSix), other, message.array());
         } catch (LinuxException e) {
-            // There may be no way to it just now.
+            // There may be no route at the moment.
             LOG.debug("ping: failed to send to {}: {}", other, e.getMessage());
         }
     }
@@ -87,7 +88,7 @@ public final class IcmpPinger implements Pinger {
 
     @Override
     public List<InetAddress> replies() throws IOException {
-        List<InetAddress> answers = new ArrayList<>();
+        List<InetAddress> replied = new ArrayList<>();
         for (int socket : new int[] {four, six}) {
             if (socket != NONE) {
                 for (var next = LinuxSockets.receiveNow(socket, RECEIVE_BYTES);
@@ -100,12 +101,26 @@ public final class IcmpPinger implements Pinger {
                     if (packet.length > data
                             && packet[start] == (socket == four ? REPLY : REPLY_IPV6)
                             && Arrays.equals(packet, start + HEADER_BYTES, data, token, 0, token.length)) {
-                        answers.add(InetAddress.getByAddress(Arrays.copyOfRange(packet, data, packet.length)));
+                        replied.add(InetAddress.getByAddress(Arrays.copyOfRange(packet, data, packet.length)));
                     }
                 }
             }
         }
-        return answers;
+        return replied;
+    }
+
+    /** Waits for replies; empty if none arrives in time. Call it on a platform thread, because it blocks in poll(2). */
+    public List<InetAddress> awaitReplies(int timeoutMillis) throws IOException {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        while (true) {
+            List<InetAddress> replies = replies();
+            long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+            if (!replies.isEmpty() || remainingMillis <= 0) {
+                return replies;
+            }
+            // poll(2) ignores the negative descriptor of an unused family.
+            LinuxSockets.awaitReadable(new int[] {four, six}, (int) remainingMillis);
+        }
     }
 
     @Override

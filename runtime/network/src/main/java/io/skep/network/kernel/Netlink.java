@@ -21,7 +21,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A netlink socket in the network namespace in which it was opened, with the rtnetlink requests for links, addresses and routes.
+ * A netlink socket in the network namespace in which it was opened, with the rtnetlink requests for links, addresses
+ * and routes.
  *
  * <p>Thread-safe; requests are serialized.
  */

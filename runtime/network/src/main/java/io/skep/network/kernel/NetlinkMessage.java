@@ -78,7 +78,10 @@ public final class NetlinkMessage {
 
     /** Appends an attribute. */
     public NetlinkMessage attribute(int type, byte[] value) {
-        reserve(4 + value.length).putShort((short) (4 + value.length)).putShort((short) type).put(value);
+        reserve(4 + value.length)
+                .putShort((short) (4 + value.length))
+                .putShort((short) type)
+                .put(value);
         return align();
     }
 
@@ -133,7 +136,8 @@ public final class NetlinkMessage {
     private ByteBuffer reserve(int bytes) {
         if (buffer.remaining() < bytes) {
             int capacity = Math.max(2 * buffer.capacity(), buffer.position() + bytes);
-            buffer = ByteBuffer.allocate(capacity).order(ByteOrder.nativeOrder()).put(buffer.flip());
+            buffer =
+                    ByteBuffer.allocate(capacity).order(ByteOrder.nativeOrder()).put(buffer.flip());
         }
         return buffer;
     }

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A thread that has entered another namespace must not be reused, so each call to {@link #run} gets a new platform
  * thread. Sockets and processes created there stay in the namespace, and any thread may use them.
  *
- * <p>New threads inherit the namespace too, so the work must not cause the JVM to start one: it must not start a process
- * (use {@link NamespaceCommands}), submit a task, or release a lock that a virtual thread may wait for.
+ * <p>New threads inherit the namespace too, so the work must not cause the JVM to start one: it must not start a
+ * process (use {@link NamespaceCommands}), submit a task, or release a lock that a virtual thread may wait for.
  */
 public final class NetworkNamespace {
     private static final Path OF_THREAD = Path.of("/proc/thread-self/ns/net");

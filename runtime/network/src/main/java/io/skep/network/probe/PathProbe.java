@@ -14,12 +14,11 @@ import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.SocketChannel;
 import java.util.List;
-import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +32,7 @@ final class PathProbe {
     private static final int ATTEMPTS = 4;
 
     private static final int ATTEMPT_MILLIS = 600;
-    private static final int POLL_MILLIS = 20;
+    private static final Future<Reply> SKIPPED = CompletableFuture.completedFuture(Reply.SKIPPED);
 
     /** The outcome of one probe. */
     enum Reply {
@@ -83,23 +82,32 @@ final class PathProbe {
         ProbeTargets.Member member = peer.member();
         NetworkNamespace balancer = swarm.balancer();
         InetAddress mesh = member == null ? null : member.mesh();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<Future<Reply>> replies = threads.invokeAll(List.<Callable<Reply>>of(
-                    () -> ping(host, List.of(address)),
-                    () -> peer.managerPort() == 0
-                            ? Reply.SKIPPED
-                            : tcp(new InetSocketAddress(address, peer.managerPort()), new byte[0]),
-                    () -> tcp(gossip, GossipPing.stream(swarm.keys())),
-                    () -> udp(gossip, GossipPing.datagram(swarm.keys())),
-                    () -> member == null || balancer == null ? Reply.SKIPPED : ping(balancer, member.ingress()),
-                    () -> mesh == null || balancer == null ? Reply.SKIPPED : ping(host, List.of(mesh))));
-            return new Replies(
-                    replies.get(0).get(),
-                    replies.get(1).get(),
-                    replies.get(2).get(),
-                    replies.get(3).get(),
-                    replies.get(4).get(),
-                    replies.get(5).get());
+        // Raw sockets have no channel, so a waiting ping would block a carrier thread.
+        try (ExecutorService pings = Executors.newThreadPerTaskExecutor(
+                        Thread.ofPlatform().name("path-probe").daemon().factory());
+                ExecutorService sockets = Executors.newVirtualThreadPerTaskExecutor()) {
+            Future<Reply> hostReply = pings.submit(() -> ping(host, List.of(address)));
+            Future<Reply> manager = peer.managerPort() == 0
+                    ? SKIPPED
+                    : sockets.submit(() -> tcp(new InetSocketAddress(address, peer.managerPort()), new byte[0]));
+            Future<Reply> gossipTcp = sockets.submit(() -> tcp(gossip, GossipPing.stream(swarm.keys())));
+            Future<Reply> gossipUdp = sockets.submit(() -> udp(gossip, GossipPing.datagram(swarm.keys())));
+            Future<Reply> overlay =
+                    member == null || balancer == null ? SKIPPED : pings.submit(() -> ping(balancer, member.ingress()));
+            Future<Reply> meshReply =
+                    mesh == null || balancer == null ? SKIPPED : pings.submit(() -> ping(host, List.of(mesh)));
+            try {
+                return new Replies(
+                        hostReply.get(),
+                        manager.get(),
+                        gossipTcp.get(),
+                        gossipUdp.get(),
+                        overlay.get(),
+                        meshReply.get());
+            } finally {
+                pings.shutdownNow();
+                sockets.shutdownNow();
+            }
         }
     }
 
@@ -107,18 +115,17 @@ final class PathProbe {
         if (anyOf.isEmpty()) {
             return Reply.SKIPPED;
         }
-        try (IcmpPinger echo = new IcmpPinger(from)) {
+        try (IcmpPinger pinger = new IcmpPinger(from)) {
             for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
                 for (InetAddress address : anyOf) {
-                    echo.ping(address);
+                    pinger.ping(address);
                 }
-                long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ATTEMPT_MILLIS);
-                do {
-                    Thread.sleep(POLL_MILLIS);
-                    if (!echo.replies().isEmpty()) {
-                        return Reply.ANSWERED;
-                    }
-                } while (System.nanoTime() < end);
+                if (!pinger.awaitReplies(ATTEMPT_MILLIS).isEmpty()) {
+                    return Reply.ANSWERED;
+                }
+                if (Thread.interrupted()) {
+                    throw new InterruptedException();
+                }
             }
             return Reply.NONE;
         }

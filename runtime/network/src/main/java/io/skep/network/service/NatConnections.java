@@ -27,7 +27,9 @@ final class NatConnections {
         boolean matches(Conntrack.Flow flow) {
             return flow.replySource().equals(backend)
                     && !(unreplied && flow.hasReply())
-                    && (destination == null ? !flow.destination().equals(backend) : flow.destination().equals(destination));
+                    && (destination == null
+                            ? !flow.destination().equals(backend)
+                            : flow.destination().equals(destination));
         }
     }
 

@@ -143,7 +143,8 @@ final class VipLoadBalancer {
                     if (service.network().equals(network)) {
                         backends.stream()
                                 .filter(backend -> tasks.contains(backend.address()))
-                                .forEach(backend -> filters.add(new Filter(service.address(), backend.address(), true)));
+                                .forEach(
+                                        backend -> filters.add(new Filter(service.address(), backend.address(), true)));
                     }
                 });
                 try {

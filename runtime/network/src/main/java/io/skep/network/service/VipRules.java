@@ -262,7 +262,8 @@ final class VipRules {
                                 request.nest(
                                         2,
                                         () -> request.nest(
-                                                2, () -> request.bigEndian(1, GOTO).attribute(2, chain)));
+                                                2,
+                                                () -> request.bigEndian(1, GOTO).attribute(2, chain)));
                             }));
         }
         if (backends.isEmpty()) {
@@ -274,7 +275,8 @@ final class VipRules {
             rule(
                     chain,
                     () -> expression(
-                            "reject", () -> request.bigEndian(1, 0).attribute(2, new byte[] {(byte) family.portUnreachable})));
+                            "reject",
+                            () -> request.bigEndian(1, 0).attribute(2, new byte[] {(byte) family.portUnreachable})));
             return this;
         }
         int map = ++maps;
@@ -311,7 +313,8 @@ final class VipRules {
                             .bigEndian(4, 0));
             lookup(ANY_MAP, map, REGISTER);
             expression(
-                    "nat", () -> request.bigEndian(1, 1).bigEndian(2, family.number).bigEndian(3, REGISTER));
+                    "nat",
+                    () -> request.bigEndian(1, 1).bigEndian(2, family.number).bigEndian(3, REGISTER));
         });
         return this;
     }
@@ -377,12 +380,16 @@ final class VipRules {
     }
 
     private void equal(byte... value) {
-        expression("cmp", () -> request.bigEndian(1, REGISTER).bigEndian(2, 0).nest(3, () -> request.attribute(1, value)));
+        expression(
+                "cmp", () -> request.bigEndian(1, REGISTER).bigEndian(2, 0).nest(3, () -> request.attribute(1, value)));
     }
 
     private void differs(byte[] value) {
         expression(
-                "cmp", () -> request.bigEndian(1, REGISTER).bigEndian(2, NOT_EQUAL).nest(3, () -> request.attribute(1, value)));
+                "cmp",
+                () -> request.bigEndian(1, REGISTER)
+                        .bigEndian(2, NOT_EQUAL)
+                        .nest(3, () -> request.attribute(1, value)));
     }
 
     private void meta(int key) {
@@ -392,7 +399,8 @@ final class VipRules {
     private void verdict(int code) {
         expression(
                 "immediate",
-                () -> request.bigEndian(1, TO_VERDICT).nest(2, () -> request.nest(2, () -> request.bigEndian(1, code))));
+                () -> request.bigEndian(1, TO_VERDICT)
+                        .nest(2, () -> request.nest(2, () -> request.bigEndian(1, code))));
     }
 
     private void lookup(String map, int id, int to) {

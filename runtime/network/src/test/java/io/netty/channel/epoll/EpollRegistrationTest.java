@@ -71,7 +71,8 @@ class EpollRegistrationTest {
     void nettyIsTheVersionThatTheWorkaroundWasCheckedWith() {
         assertEquals(
                 "4.2.17.Final",
-                Objects.requireNonNull(Version.identify().get("netty-transport-classes-epoll")).artifactVersion(),
+                Objects.requireNonNull(Version.identify().get("netty-transport-classes-epoll"))
+                        .artifactVersion(),
                 "EpollRegistration uses Netty's internals. Run this class without the call of keepRegistered: if the other"
                         + " tests pass, delete EpollRegistration; otherwise check it against the new AbstractEpollChannel"
                         + " and update this version");

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -19,28 +18,27 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("privileged")
 final class IcmpPingerTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void pingsOverIpv4AndIpv6() throws IOException {
-        Path file = folder.resolve("host");
+        Path file = directory.resolve("host");
         NetworkNamespace host = NetworkNamespace.create(file);
         InetAddress four = Subnet.address("127.0.0.7");
         InetAddress six = Subnet.address("::1");
         InetAddress nobody = Subnet.address("192.0.2.1");
-        try (IcmpPinger echo = new IcmpPinger(host)) {
+        try (IcmpPinger pinger = new IcmpPinger(host)) {
             var _ = NamespaceCommands.run(host, "", "ip", "link", "set", "lo", "up");
-            assertThat(echo.replies()).isEmpty();
+            assertThat(pinger.replies()).isEmpty();
             for (InetAddress each : List.of(nobody, four, six)) {
-                echo.ping(each);
+                pinger.ping(each);
             }
-            Set<InetAddress> answers = new HashSet<>();
-            while (answers.size() < 2) {
-                answers.addAll(echo.replies());
-                LockSupport.parkNanos(1_000_000);
+            Set<InetAddress> replied = new HashSet<>();
+            while (replied.size() < 2) {
+                replied.addAll(pinger.awaitReplies(15_000));
             }
-            assertThat(answers).containsExactlyInAnyOrder(four, six);
-            assertThat(echo.replies()).isEmpty();
+            assertThat(replied).containsExactlyInAnyOrder(four, six);
+            assertThat(pinger.awaitReplies(50)).isEmpty();
         } finally {
             NetworkNamespace.delete(file);
         }

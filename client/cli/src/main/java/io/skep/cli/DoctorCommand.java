@@ -8,8 +8,8 @@ import io.skep.daemon.config.Configuration;
 import io.skep.daemon.config.DaemonArguments;
 import io.skep.daemon.config.HostEnvironment;
 import io.skep.daemon.config.LoadedConfiguration;
-import io.skep.engine.runtime.HostFeatures;
 import io.skep.linux.HostMachine;
+import io.skep.linux.InitPrograms;
 import io.skep.linux.LinuxClock;
 import io.skep.linux.SearchPath;
 import java.io.IOException;
@@ -57,7 +57,7 @@ final class DoctorCommand implements Callable<Integer> {
                 findings.addAll(doctor.kernel());
                 findings.add(doctor.memory());
                 findings.addAll(doctor.binaries());
-                findings.add(Doctor.init(HostFeatures.probe().init()));
+                findings.add(Doctor.init(InitPrograms.find()));
                 findings.addAll(doctor.idleContainerd());
             }
             findings.addAll(doctor.lowMemory(HostMachine.memoryBytes()));

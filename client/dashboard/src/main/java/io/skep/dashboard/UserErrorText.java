@@ -1,5 +1,6 @@
 package io.skep.dashboard;
 
+import io.skep.common.RpcErrors;
 import java.util.regex.Pattern;
 
 /**
@@ -7,8 +8,6 @@ import java.util.regex.Pattern;
  * that the API keeps for compatibility with Docker, Java class names and stack frames.
  */
 public final class UserErrorText {
-    private static final Pattern RPC_PREFIX = Pattern.compile("rpc error: code = \\w+ desc = ");
-
     /** In plain text, or escaped in a JSON string. */
     private static final Pattern STACK_FRAME =
             Pattern.compile("(?:\\n\\t|\\\\n\\\\t)(?:at [^\\s\"(]+\\([^\\n\")]*\\)|\\.\\.\\. \\d+ more)");
@@ -21,7 +20,7 @@ public final class UserErrorText {
 
     /** Cleans a plain message, or a JSON document that contains one; JSON stays valid. */
     public static String clean(String message) {
-        String text = RPC_PREFIX.matcher(message).replaceAll("");
+        String text = RpcErrors.withoutPrefixes(message);
         text = STACK_FRAME.matcher(text).replaceAll("");
         text = EXCEPTION_PREFIX.matcher(text).replaceAll("");
         return EXCEPTION_ALONE.matcher(text).replaceAll("internal error");

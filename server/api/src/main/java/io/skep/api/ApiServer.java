@@ -42,7 +42,6 @@ import io.skep.api.backend.RemoteRegistry;
 import io.skep.api.backend.SwarmNode;
 import io.skep.api.distribution.RegistryListener;
 import io.skep.api.http.ApiVersion;
-import io.skep.api.registry.RegistryPeers;
 import io.skep.api.registry.RegistryReplicator;
 import io.skep.api.registry.RegistryTable;
 import io.skep.api.system.EventBuffer;
@@ -97,7 +96,7 @@ public final class ApiServer implements AutoCloseable {
 
     private final ScopedSockets scoped;
     private final RegistryListener registryListener = new RegistryListener(this::listenForRegistry);
-    private final RegistryReplicator registryReplicator;
+    private final @Nullable RegistryReplicator registryReplicator;
 
     private final boolean epoll = Epoll.isAvailable();
     private final EventLoopGroup group;
@@ -130,7 +129,9 @@ public final class ApiServer implements AutoCloseable {
                 Routes.of(engine, node, events, containers),
                 Routes.registry(node, containers),
                 caller -> Routes.of(engine, node, events, containers, caller));
-        this.registryReplicator = new RegistryReplicator(new EngineProvider(containers), new RegistryPeers(node));
+        this.registryReplicator = containers == null
+                ? null
+                : new RegistryReplicator(new EngineProvider(containers)::registry, node.registryPeers());
         this.commonHeaders = Map.of(
                 "Api-Version",
                 ApiVersion.NEWEST.toString(),
@@ -185,7 +186,9 @@ public final class ApiServer implements AutoCloseable {
             closeStaleConnections();
             scoped.reconcile(node.access());
             registryListener.reconcile(registry(cluster));
-            registryReplicator.reconcile(cluster);
+            if (registryReplicator != null) {
+                registryReplicator.reconcile(cluster);
+            }
         } catch (RuntimeException e) {
             LOG.warn("api: failed to sync with the cluster state, retrying", e);
         }

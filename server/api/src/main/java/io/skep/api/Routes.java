@@ -22,7 +22,6 @@ import io.skep.api.engine.StatsEndpoints;
 import io.skep.api.engine.VolumeEndpoints;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.registry.RegistryPeers;
 import io.skep.api.registry.RegistryPermissions;
 import io.skep.api.registry.RegistryTable;
 import io.skep.api.remote.ClusterBuildNodes;
@@ -58,7 +57,7 @@ public final class Routes {
         EngineProvider engineProvider = new EngineProvider(containers);
         Router router = of(engine, node, events, engineProvider, engineProvider);
         new RegistryEndpoints(node, node, engineProvider, RegistryPermissions.ALL).addTo(router);
-        new RegistryAdminEndpoints(new ClusterProvider(node), new RegistryPeers(node)).addTo(router);
+        new RegistryAdminEndpoints(new ClusterProvider(node), node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
         new WhyEndpoints(new ClusterProvider(node), UnaryOperator.identity()).addTo(router);
         router.setInterceptor(new RemoteContainers(node, engineProvider));
@@ -74,9 +73,10 @@ public final class Routes {
                 containers, () -> CallerPermissions.of(node.access(), caller).isAdministrator());
         SwarmNode seen = new AuthorizedNode(node, caller);
         Router router = of(engine, seen, events, networks, engineProvider);
-        new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node, caller)).addTo(router);
+        new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node::access, caller))
+                .addTo(router);
         // Copies are counted on all managers, also on those that the caller does not see.
-        new RegistryAdminEndpoints(new ClusterProvider(seen), new RegistryPeers(node)).addTo(router);
+        new RegistryAdminEndpoints(new ClusterProvider(seen), node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, new EventVisibility(node, caller)).addTo(router);
         new WhyEndpoints(
                         new ClusterProvider(node),

@@ -225,7 +225,7 @@ final class Daemon {
                 swarm.advertiseAddress(),
                 swarm.managers().stream().map(Configuration.Endpoint::toString).toList(),
                 lanNames(),
-                new NodeCallHandler(engine),
+                new NodeCallHandler(engine)::handle,
                 swarm.dockerDataRoot(),
                 conditions,
                 clock);

@@ -1,10 +1,10 @@
 package io.skep.engine.runtime;
 
 import io.skep.common.EngineException;
+import io.skep.linux.InitPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,9 +19,6 @@ import org.slf4j.LoggerFactory;
 public record HostFeatures(
         boolean unifiedCgroups, boolean mixedCgroups, CgroupControllers controllers, long capabilities) {
     private static final Logger LOG = LoggerFactory.getLogger(HostFeatures.class);
-    private static final List<String> INITS = List.of("docker-init", "tini-static", "tini", "catatonit");
-    private static final List<String> DIRECTORIES =
-            List.of("/usr/local/bin", "/usr/bin", "/usr/sbin", "/sbin", "/usr/libexec/docker", "/usr/libexec/podman");
 
     public static HostFeatures probe() {
         boolean unified = Files.exists(Path.of("/sys/fs/cgroup/cgroup.controllers"));
@@ -63,14 +60,6 @@ public record HostFeatures(
 
     /** Returns the path of the init for {@code --init}, or empty. One that is installed later needs no restart. */
     public String init() {
-        for (String name : INITS) {
-            for (String folder : DIRECTORIES) {
-                Path program = Path.of(folder, name);
-                if (Files.isExecutable(program)) {
-                    return program.toString();
-                }
-            }
-        }
-        return "";
+        return InitPrograms.find();
     }
 }

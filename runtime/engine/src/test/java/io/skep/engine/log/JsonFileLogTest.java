@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.OutputStreamKind;
-import io.skep.engine.container.TestEngine;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import java.io.ByteArrayOutputStream;
@@ -57,7 +56,7 @@ final class JsonFileLogTest {
 
     private static List<String> read(ContainerLog log, LogOptions options) throws Exception {
         List<String> all = new ArrayList<>();
-        log.read(options, lines -> all.addAll(TestEngine.texts(lines)));
+        log.read(options, lines -> all.addAll(LogLines.texts(lines)));
         return all;
     }
 
@@ -135,7 +134,7 @@ final class JsonFileLogTest {
                     List<String> expected = read(log, new LogOptions(true, true, false, tail, null, null));
                     List<String> seen = new ArrayList<>();
                     log.read(new LogOptions(true, true, false, tail, null, null), lines -> {
-                        seen.addAll(TestEngine.texts(lines));
+                        seen.addAll(LogLines.texts(lines));
                         log.write(lines);
                         return seen.size() < 100;
                     });
@@ -190,7 +189,7 @@ final class JsonFileLogTest {
                     try {
                         log.read(
                                 new LogOptions(true, true, true, -1, null, null),
-                                lines -> seen.addAll(TestEngine.texts(lines)));
+                                lines -> seen.addAll(LogLines.texts(lines)));
                         over.complete(null);
                     } catch (IOException | InterruptedException e) {
                         over.completeExceptionally(e);

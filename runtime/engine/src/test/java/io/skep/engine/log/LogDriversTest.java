@@ -9,7 +9,6 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.skep.common.EngineException;
 import io.skep.common.OutputStreamKind;
-import io.skep.engine.container.TestEngine;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
@@ -134,7 +133,7 @@ final class LogDriversTest {
                 assertThat(received(server)).matches("<30>Jan  2 \\d\\d:04:05 bee/hive:1/0123456789ab\\[PID]: out\n");
                 assertThat(received(server)).endsWith("[PID]: err\n").startsWith("<27>");
                 List<String> copy = new ArrayList<>();
-                log.read(TestEngine.ALL, each -> copy.addAll(TestEngine.texts(each)));
+                log.read(LogLines.ALL, each -> copy.addAll(LogLines.texts(each)));
                 assertThat(copy).containsExactly("out", "", "err");
             }
             try (ContainerLog log =

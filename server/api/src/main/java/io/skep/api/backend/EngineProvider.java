@@ -4,6 +4,7 @@ import io.skep.api.http.ApiException;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
+import io.skep.image.RegistryStore;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,10 @@ public final class EngineProvider {
 
     public Containers containers() {
         return engine().containers();
+    }
+
+    public RegistryStore registry() {
+        return engine().images().registry();
     }
 
     public Execs execs() {

@@ -1,5 +1,6 @@
 package io.skep.api.backend;
 
+import io.skep.api.registry.RegistryPeers;
 import io.skep.common.NodeConditions;
 import io.skep.manager.ClusterAccess;
 import io.skep.wire.Access;
@@ -11,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's swarm membership, as used by {@code docker swarm init|join|leave|unlock} and {@code docker info}.
- * Implemented by the daemon. Methods block, and throw {@code ApiException} when a request is rejected.
+ * This node's swarm membership, as used by {@code docker swarm init|join|leave|unlock} and {@code docker info}. Methods
+ * block, and throw {@link SwarmException} when a request is rejected.
  */
 public interface SwarmNode {
     /** The API's {@code LocalNodeState}. */
@@ -112,6 +113,11 @@ public interface SwarmNode {
     /** Returns the way to the cluster's registry at a manager; null when this machine is in no cluster. */
     @Nullable
     RemoteRegistry remoteRegistry();
+
+    /** Returns a client for the registry replicas on the managers. */
+    default RegistryPeers registryPeers() {
+        return new RegistryPeers(() -> status().nodeId(), this::cluster);
+    }
 
     /** Makes a cluster, or takes over the one it was part of ({@code forceNewCluster}); returns the node id. */
     String init(InitRequest request);

@@ -74,7 +74,7 @@ public final class RegistryAdminEndpoints {
                         404,
                         "image " + name + " not found in the cluster registry; list images with \"skep registry ls\"");
             }
-            RegistryTable.remove(clusterProvider, state, image);
+            RegistryTable.remove(clusterProvider.cluster(), state, image);
             return Reply.json(JsonOut.object(_ -> {}));
         }
         Registry.Builder settings = RegistryTable.settings(state).toBuilder().setEnabled(in.flag("Enabled"));

@@ -82,9 +82,9 @@ public final class RegistryEndpoints {
     public RegistryEndpoints(SwarmNode node, SwarmNode seen, EngineProvider engine, RegistryPermissions rights) {
         this.clusterProvider = new ClusterProvider(seen);
         this.engine = engine;
-        this.peers = new RegistryPeers(node);
+        this.peers = node.registryPeers();
         this.permissions = rights;
-        this.pullThrough = new PullThroughCache(new ClusterProvider(node), engine);
+        this.pullThrough = new PullThroughCache(new ClusterProvider(node)::cluster, engine::registry);
     }
 
     public void addTo(Router router) {
@@ -392,7 +392,7 @@ public final class RegistryEndpoints {
         requireReferencedBlobs(repository, document);
         RegistryStore.StoredManifest stored = store().putManifest(repository, document, bytes);
         var _ = peers.replicate(repository, digest, REPLICATION_TIMEOUT);
-        RegistryImage image = RegistryTable.put(clusterProvider, repository, reference, stored, false);
+        RegistryImage image = RegistryTable.put(clusterProvider.cluster(), repository, reference, stored, false);
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put("Location", "/v2/" + repository + "/manifests/" + digest);
         headers.put(DIGEST, digest);
@@ -457,7 +457,7 @@ public final class RegistryEndpoints {
     private Reply removeManifest(Call call) {
         String repository = repository(call);
         ClusterState state = state();
-        RegistryTable.remove(clusterProvider, state, find(state, repository, call.path("reference")));
+        RegistryTable.remove(clusterProvider.cluster(), state, find(state, repository, call.path("reference")));
         return reply(202, Map.of());
     }
 

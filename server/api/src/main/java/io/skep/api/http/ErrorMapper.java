@@ -1,9 +1,11 @@
 package io.skep.api.http;
 
+import io.skep.api.backend.SwarmException;
 import io.skep.common.EngineException;
+import io.skep.common.RpcErrors;
 import io.skep.control.model.CommandException;
 
-/** Maps command and engine errors to HTTP statuses and messages. */
+/** Maps command, swarm and engine errors to HTTP statuses and messages. */
 public final class ErrorMapper {
     private static final String NO_LEADER = "The swarm does not have a leader.";
 
@@ -45,6 +47,20 @@ public final class ErrorMapper {
         };
     }
 
+    static Reply reply(SwarmException refusal) {
+        int status = switch (refusal.kind()) {
+            case INVALID -> 400;
+            case UNAUTHORIZED -> 401;
+            case FORBIDDEN -> 403;
+            case NOT_FOUND -> 404;
+            case CONFLICT -> 409;
+            case NOT_IMPLEMENTED -> 501;
+            case UNAVAILABLE -> 503;
+            case INTERNAL -> 500;
+        };
+        return Reply.error(status, String.valueOf(refusal.getMessage()));
+    }
+
     static int status(CommandException.Code code) {
         return switch (code) {
             case INVALID_ARGUMENT, FAILED_PRECONDITION -> 400;
@@ -60,22 +76,8 @@ public final class ErrorMapper {
     /** Returns the text with the prefix that gRPC gives errors in Go, which scripts look for. */
     static String text(CommandException refusal) {
         // Docker reports a missing leader as an error without code.
-        String code = refusal.text().startsWith(NO_LEADER) ? "Unknown" : name(refusal.code());
-        return "rpc error: code = " + code + " desc = " + refusal.text();
-    }
-
-    private static String name(CommandException.Code code) {
-        return switch (code) {
-            case UNKNOWN -> "Unknown";
-            case INVALID_ARGUMENT -> "InvalidArgument";
-            case NOT_FOUND -> "NotFound";
-            case ALREADY_EXISTS -> "AlreadyExists";
-            case PERMISSION_DENIED -> "PermissionDenied";
-            case FAILED_PRECONDITION -> "FailedPrecondition";
-            case ABORTED -> "Aborted";
-            case UNIMPLEMENTED -> "Unimplemented";
-            case RESOURCE_EXHAUSTED -> "ResourceExhausted";
-            case UNAVAILABLE -> "Unavailable";
-        };
+        CommandException.Code code =
+                refusal.text().startsWith(NO_LEADER) ? CommandException.Code.UNKNOWN : refusal.code();
+        return RpcErrors.format(code.name(), refusal.text());
     }
 }

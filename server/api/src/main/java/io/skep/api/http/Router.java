@@ -3,6 +3,7 @@ package io.skep.api.http;
 import com.google.protobuf.ByteString;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.skep.api.backend.SwarmException;
 import io.skep.common.EngineException;
 import io.skep.control.model.CommandException;
 import io.skep.linux.FileNames;
@@ -144,6 +145,7 @@ public final class Router {
             case ApiException e -> toReply(e.status(), e);
             case CommandException e -> ErrorMapper.reply(e, withoutVersion(pathOf(uri)));
             case EngineException e -> ErrorMapper.reply(e);
+            case SwarmException e -> ErrorMapper.reply(e);
             case InterruptedException _ -> {
                 Thread.currentThread().interrupt();
                 yield Reply.error(503, "the daemon is shutting down");

@@ -1,15 +1,12 @@
 package io.skep.api.registry;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.common.EngineException;
 import io.skep.control.access.RegistryNames;
-import io.skep.control.model.CommandException;
 import io.skep.image.RegistryStore;
 import io.skep.image.distribution.RegistryException;
 import io.skep.image.distribution.Repository;
 import io.skep.image.oci.Reference;
+import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.wire.RegistryImage;
 import java.io.IOException;
@@ -19,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,12 +38,13 @@ public final class PullThroughCache {
     /** For the answer where there is none, and again for the layers; clients of engines wait a minute. */
     private static final Duration PULL_TIMEOUT = Duration.ofSeconds(25);
 
-    private final ClusterProvider clusterProvider;
-    private final EngineProvider engine;
+    private final Supplier<ClusterAccess> cluster;
+    private final Supplier<RegistryStore> storage;
 
-    public PullThroughCache(ClusterProvider gate, EngineProvider engine) {
-        this.clusterProvider = gate;
-        this.engine = engine;
+    /** Creates the cache. Each supplier throws if this node is not a running manager with an engine. */
+    public PullThroughCache(Supplier<ClusterAccess> cluster, Supplier<RegistryStore> storage) {
+        this.cluster = cluster;
+        this.storage = storage;
     }
 
     /** Returns the registry outside that a repository holds copies from. Names have no colon, so a port follows "_". */
@@ -59,7 +58,7 @@ public final class PullThroughCache {
     public Optional<Repository> upstream(ClusterState state, String repository) {
         return origin(state, repository)
                 .map(host -> Reference.parse(host + repository.substring(host.length())))
-                .map(name -> engine.engine().images().registry().upstream(name));
+                .map(name -> storage.get().upstream(name));
     }
 
     /** Returns a manifest from outside, and keeps it; nothing when the registry is to answer by what it has. */
@@ -89,7 +88,7 @@ public final class PullThroughCache {
 
     private Optional<Repository.RawManifest> resolveUpstream(
             String repository, Repository upstream, String reference, boolean hasCopy) throws InterruptedException {
-        RegistryStore store = engine.engine().images().registry();
+        RegistryStore store = storage.get();
         FutureTask<Repository.RawManifest> question =
                 new FutureTask<>(() -> store.resolve(repository, upstream, reference));
         Thread.ofVirtual().name("pull-through").start(question);
@@ -114,10 +113,9 @@ public final class PullThroughCache {
 
     private void cache(String repository, String reference, Repository upstream, Repository.RawManifest manifest) {
         try {
-            RegistryStore.StoredManifest stored =
-                    engine.engine().images().registry().cacheUpstream(repository, upstream, manifest);
-            var _ = RegistryTable.put(clusterProvider, repository, reference, stored, true);
-        } catch (IOException | ApiException | CommandException | EngineException e) {
+            RegistryStore.StoredManifest stored = storage.get().cacheUpstream(repository, upstream, manifest);
+            var _ = RegistryTable.put(cluster.get(), repository, reference, stored, true);
+        } catch (IOException | RuntimeException e) {
             LOG.warn("registry: failed to cache {}: {}", RegistryNames.of(repository, reference), e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,7 +1,6 @@
 package io.skep.api.registry;
 
 import io.grpc.stub.BlockingClientCall;
-import io.skep.api.backend.SwarmNode;
 import io.skep.api.remote.NodeCallStream;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
@@ -26,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,10 +34,17 @@ import org.slf4j.LoggerFactory;
 public final class RegistryPeers implements RegistryStore.Peers {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryPeers.class);
 
-    private final SwarmNode self;
+    private final Supplier<String> ownNodeId;
+    private final Supplier<@Nullable ClusterAccess> localManager;
 
-    public RegistryPeers(SwarmNode self) {
-        this.self = self;
+    /**
+     * Creates the client.
+     *
+     * @param localManager supplies null while this node is not a running manager
+     */
+    public RegistryPeers(Supplier<String> ownNodeId, Supplier<@Nullable ClusterAccess> localManager) {
+        this.ownNodeId = ownNodeId;
+        this.localManager = localManager;
     }
 
     private static String encoded(String text) {
@@ -46,7 +53,7 @@ public final class RegistryPeers implements RegistryStore.Peers {
 
     /** Returns the managers that keep images, but for this one. */
     private List<String> others(ClusterAccess cluster) {
-        String own = self.status().nodeId();
+        String own = ownNodeId.get();
         return replicas(cluster).stream().filter(each -> !each.equals(own)).toList();
     }
 
@@ -60,7 +67,7 @@ public final class RegistryPeers implements RegistryStore.Peers {
 
     /** Returns the names of the manifests that each manager has, this one too; of those that answer. */
     public List<Set<String>> manifestsByManager() throws InterruptedException {
-        ClusterAccess cluster = self.cluster();
+        ClusterAccess cluster = localManager.get();
         if (cluster == null) {
             return List.of();
         }
@@ -105,7 +112,7 @@ public final class RegistryPeers implements RegistryStore.Peers {
 
     @Override
     public InputStream open(BlobRequest part) throws IOException, InterruptedException {
-        ClusterAccess cluster = self.cluster();
+        ClusterAccess cluster = localManager.get();
         if (cluster == null) {
             throw new IOException("this node is not a manager");
         }
@@ -183,7 +190,7 @@ public final class RegistryPeers implements RegistryStore.Peers {
      * @return whether one has it by now; the others go on
      */
     public boolean replicate(String repository, String digest, Duration timeout) throws InterruptedException {
-        ClusterAccess cluster = self.cluster();
+        ClusterAccess cluster = localManager.get();
         List<String> others = cluster == null ? List.of() : others(cluster);
         CompletableFuture<Boolean> first = new CompletableFuture<>();
         List<CompletableFuture<?>> all = new ArrayList<>();

@@ -1,10 +1,10 @@
 package io.skep.api.registry;
 
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.backend.SwarmNode;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.DisplayFormat;
 import io.skep.image.RegistryStore;
 import io.skep.store.ClusterState;
+import io.skep.wire.Access;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.Node;
@@ -31,8 +31,8 @@ public interface RegistryPermissions {
     }
 
     /** Users may access the repositories of the stacks they operate. */
-    static RegistryPermissions ofCaller(SwarmNode node, ApiCaller caller) {
-        return (repository, _) -> CallerPermissions.of(node.access(), caller)
+    static RegistryPermissions ofCaller(Supplier<Access> rules, ApiCaller caller) {
+        return (repository, _) -> CallerPermissions.of(rules.get(), caller)
                                 .roleForRepository(repository)
                                 .getNumber()
                         >= Role.OPERATOR_VALUE
@@ -65,7 +65,7 @@ public interface RegistryPermissions {
             }
             return Optional.of("a worker may only pull the images of its tasks; to allow it to " + needed + " "
                     + repository + " and all other repositories, run: docker node update --label-add " + NODE_LABEL
-                    + "=" + needed + " " + ObjectLookup.nodeName(node));
+                    + "=" + needed + " " + DisplayFormat.name(node));
         };
     }
 }

@@ -1,6 +1,5 @@
 package io.skep.api.registry;
 
-import io.skep.api.backend.EngineProvider;
 import io.skep.control.access.RegistryNames;
 import io.skep.control.cluster.RegistryExpiry;
 import io.skep.control.model.CommandException;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,21 +38,21 @@ public final class RegistryReplicator {
 
     private static final Duration EXPIRY_INTERVAL = Duration.ofHours(1);
 
-    private final EngineProvider engine;
+    private final Supplier<RegistryStore> storage;
     private final RegistryPeers peers;
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile @Nullable ObjectTable<RegistryImage> done;
     private volatile Instant retryAt = Instant.EPOCH;
     private volatile Instant cleaned = Instant.now();
 
-    public RegistryReplicator(EngineProvider engine, RegistryPeers peers) {
-        this.engine = engine;
+    public RegistryReplicator(Supplier<RegistryStore> storage, RegistryPeers peers) {
+        this.storage = storage;
         this.peers = peers;
     }
 
     /** Looks whether there is something to do; returns at once, as it is asked often. */
     public void reconcile(@Nullable ClusterAccess cluster) {
-        if (cluster == null || engine.engineOrNull() == null) {
+        if (cluster == null) {
             return;
         }
         if (Instant.now().isAfter(cleaned.plus(EXPIRY_INTERVAL))
@@ -99,7 +99,7 @@ public final class RegistryReplicator {
     }
 
     private void replicate(ClusterAccess cluster) throws IOException, InterruptedException {
-        RegistryStore store = engine.engine().images().registry();
+        RegistryStore store = storage.get();
         store.setPeers(peers);
         ClusterState state = cluster.read();
         Set<String> wanted = new HashSet<>();

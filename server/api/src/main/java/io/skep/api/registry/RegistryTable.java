@@ -1,16 +1,18 @@
 package io.skep.api.registry;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.control.access.RegistryNames;
 import io.skep.image.RegistryStore;
+import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.wire.Command;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.RegistryImageIds;
 import io.skep.wire.RegistryImages;
 import io.skep.wire.UpdateRegistry;
 import java.util.Map;
+import java.util.UUID;
 
 /** Accesses the registry's entries in the cluster state: its settings, tags and manifests. */
 public final class RegistryTable {
@@ -27,7 +29,7 @@ public final class RegistryTable {
 
     /** Enters a manifest under its digest, and under the reference if that is a tag. */
     public static RegistryImage put(
-            ClusterProvider clusterProvider,
+            ClusterAccess cluster,
             String repository,
             String reference,
             RegistryStore.StoredManifest stored,
@@ -55,13 +57,12 @@ public final class RegistryTable {
         if (!reference.equals(digest)) {
             images.addImages(image.toBuilder().setId(RegistryNames.of(repository, reference)));
         }
-        clusterProvider.execute(
-                command -> command.setUpdateRegistry(UpdateRegistry.newBuilder().setPut(images)));
+        execute(cluster, UpdateRegistry.newBuilder().setPut(images));
         return image;
     }
 
     /** Removes a tag, or a manifest with all its tags. */
-    public static void remove(ClusterProvider clusterProvider, ClusterState state, RegistryImage image) {
+    public static void remove(ClusterAccess cluster, ClusterState state, RegistryImage image) {
         RegistryImageIds.Builder ids = RegistryImageIds.newBuilder().addIds(image.getId());
         if (RegistryNames.isDigest(image.getId())) {
             String repository = RegistryNames.repository(image.getId());
@@ -71,8 +72,14 @@ public final class RegistryTable {
                             && RegistryNames.repository(other.getId()).equals(repository))
                     .forEach(other -> ids.addIds(other.getId()));
         }
-        clusterProvider.execute(
-                command -> command.setUpdateRegistry(UpdateRegistry.newBuilder().setRemove(ids)));
+        execute(cluster, UpdateRegistry.newBuilder().setRemove(ids));
+    }
+
+    private static void execute(ClusterAccess cluster, UpdateRegistry.Builder update) {
+        var _ = cluster.execute(Command.newBuilder()
+                .setRequestId(UUID.randomUUID().toString())
+                .setUpdateRegistry(update)
+                .build());
     }
 
     public static Registry settings(ClusterState state) {

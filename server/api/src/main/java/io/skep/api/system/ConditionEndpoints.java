@@ -1,6 +1,6 @@
 package io.skep.api.system;
 
-import com.google.protobuf.Timestamp;
+import io.skep.api.backend.ConditionReports;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.SwarmNode;
 import io.skep.api.http.JsonOut;
@@ -8,7 +8,6 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.common.ControlCharacters;
 import io.skep.common.NodeCondition;
-import io.skep.common.NodeConditions;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -35,18 +34,6 @@ public final class ConditionEndpoints {
         this.node = node;
     }
 
-    /** Converts a condition of this node to the form that managers receive. */
-    public static NodeConditionReport report(NodeConditions.Active active) {
-        NodeCondition condition = active.condition();
-        return NodeConditionReport.newBuilder()
-                .setType(condition.type().id())
-                .setSubject(condition.subject())
-                .setMessage(condition.message())
-                .setFix(condition.fix())
-                .setSince(Timestamp.newBuilder().setSeconds(active.since().getEpochSecond()))
-                .build();
-    }
-
     public void addTo(Router router) {
         router.add(
                 "GET",
@@ -71,7 +58,7 @@ public final class ConditionEndpoints {
 
     private List<Entry> entries() {
         List<Entry> entries = new ArrayList<>();
-        node.conditions().forEach(active -> entries.add(new Entry("", report(active))));
+        node.conditions().forEach(active -> entries.add(new Entry("", ConditionReports.of(active))));
         ClusterAccess cluster = node.cluster();
         if (cluster != null) {
             ClusterState seen = cluster.localState();

@@ -1,6 +1,6 @@
 package io.skep.daemon.node;
 
-import io.skep.api.http.ApiException;
+import io.skep.api.backend.SwarmException;
 import io.skep.common.NodeCondition;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
 import io.skep.daemon.node.SwarmDirectory.Setup;
@@ -131,7 +131,7 @@ final class AddressFollower {
         try {
             return Optional.of(host.advertise(text, defaultText, listen))
                     .filter(found -> !text.isEmpty() || !found.host().isLinkLocalAddress());
-        } catch (ApiException e) {
+        } catch (SwarmException e) {
             return Optional.empty();
         }
     }

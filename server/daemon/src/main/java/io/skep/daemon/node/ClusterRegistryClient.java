@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Forwards registry requests to a manager that stores images. It keeps using one manager as long as that responds,
  * because an upload exists only on the manager where it started. Thread-safe.
  */
-final class ClusterRegistryClient implements RemoteRegistry, AutoCloseable {
+public final class ClusterRegistryClient implements RemoteRegistry, AutoCloseable {
     private static final int TIMEOUT_SECONDS = 12;
 
     private final Managers managers;
@@ -34,11 +34,11 @@ final class ClusterRegistryClient implements RemoteRegistry, AutoCloseable {
 
     /** Supplies the current managers. */
     @FunctionalInterface
-    interface Managers {
+    public interface Managers {
         List<Peer> all() throws IOException;
     }
 
-    ClusterRegistryClient(Managers managers, ManagerTransport transport) {
+    public ClusterRegistryClient(Managers managers, ManagerTransport transport) {
         this.managers = managers;
         this.transport = transport;
     }
@@ -48,12 +48,12 @@ final class ClusterRegistryClient implements RemoteRegistry, AutoCloseable {
         return settings;
     }
 
-    void updateSettings(Registry now) {
+    public void updateSettings(Registry now) {
         settings = now;
     }
 
     /** Asks for the settings, where no session brings them. */
-    void refresh() throws IOException, InterruptedException {
+    public void refresh() throws IOException, InterruptedException {
         updateSettings(readSettings(call(settingsRequest())));
     }
 

@@ -1,6 +1,6 @@
 package io.skep.daemon.node;
 
-import io.skep.api.system.ConditionEndpoints;
+import io.skep.api.backend.ConditionReports;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.control.explain.ClusterConditions;
@@ -17,9 +17,8 @@ final class HostReport {
         return description
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .addAllRoutes(HostRoutes.read())
-                .addAllConditions(conditions.all().stream()
-                        .map(ConditionEndpoints::report)
-                        .toList());
+                .addAllConditions(
+                        conditions.all().stream().map(ConditionReports::of).toList());
     }
 
     /**

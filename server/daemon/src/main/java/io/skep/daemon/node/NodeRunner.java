@@ -7,8 +7,9 @@ import io.skep.agent.ca.LiveCredentials;
 import io.skep.agent.exec.TaskExecutor;
 import io.skep.agent.transport.KnownManagers;
 import io.skep.api.backend.RemoteRegistry;
+import io.skep.api.backend.SwarmException;
+import io.skep.api.backend.SwarmException.Kind;
 import io.skep.api.backend.SwarmNode;
-import io.skep.api.http.ApiException;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.NodeCredentialStore;
 import io.skep.certs.swarm.NodeCredentialStore.Stored;
@@ -270,7 +271,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     this, settings, folder, rules, live(first.credentials(), first.unlockKey()), known, setup, false);
             node.startManager(new Start.Bootstrap(first.cluster()));
             if (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
-                throw new ApiException(500, "the first manager did not become ready within 20 s; see the daemon log");
+                throw new SwarmException(
+                        Kind.INTERNAL, "the first manager did not become ready within 20 s; see the daemon log");
             }
             node.run();
             phase = new Phase.Active(node);
@@ -280,12 +282,12 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         } catch (CommandException e) {
             throw SwarmErrors.of(e);
         } catch (CredentialException e) {
-            throw new ApiException(400, String.valueOf(e.getMessage()));
+            throw new SwarmException(Kind.INVALID, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw managerFailed(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(500, "the daemon is shutting down");
+            throw new SwarmException(Kind.INTERNAL, "the daemon is shutting down");
         } finally {
             if (!done) {
                 if (node != null) {
@@ -296,14 +298,14 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
     }
 
-    private static ApiException managerFailed(IOException e) {
-        return new ApiException(500, "manager stopped: " + e.getMessage());
+    private static SwarmException managerFailed(IOException e) {
+        return new SwarmException(Kind.INTERNAL, "manager stopped: " + e.getMessage());
     }
 
     private static InitRequest withDataPathPort(InitRequest request) {
         int port = request.dataPathPort() == 0 ? DATA_PATH_PORT_DEFAULT : request.dataPathPort();
         if (port < DATA_PATH_PORT_MIN || port > DATA_PATH_PORT_MAX) {
-            throw new ApiException(400, "Datapath port number is not in valid range (1024-49151) : " + port);
+            throw new SwarmException(Kind.INVALID, "Datapath port number is not in valid range (1024-49151) : " + port);
         }
         return new InitRequest(
                 request.listenAddress(),
@@ -356,7 +358,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             try {
                 node.startManager(new Start.ForceNewCluster());
                 if (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
-                    throw new ApiException(500, "the manager did not become ready within 20 s; see the daemon log");
+                    throw new SwarmException(
+                            Kind.INTERNAL, "the manager did not become ready within 20 s; see the daemon log");
                 }
             } finally {
                 node.run();
@@ -366,12 +369,12 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         } catch (CommandException e) {
             throw SwarmErrors.of(e);
         } catch (CredentialException e) {
-            throw new ApiException(500, String.valueOf(e.getMessage()));
+            throw new SwarmException(Kind.INTERNAL, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw managerFailed(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(500, "the daemon is shutting down");
+            throw new SwarmException(Kind.INTERNAL, "the daemon is shutting down");
         }
     }
 
@@ -394,7 +397,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 throw SwarmErrors.alreadyInSwarm();
             }
             if (request.remoteAddresses().isEmpty()) {
-                throw new ApiException(400, "at least 1 RemoteAddr is required to join");
+                throw new SwarmException(Kind.INVALID, "at least 1 RemoteAddr is required to join");
             }
             SwarmAddresses addresses = SwarmAddresses.ofHost();
             HostPort listen = addresses.listen(request.listenAddress().isEmpty() ? "0.0.0.0" : request.listenAddress());
@@ -416,7 +419,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     .name("node-join")
                     .start(() -> run(attempt, request, listen, advertise, dataPath));
         } catch (IOException e) {
-            throw new ApiException(500, "failed to remove the previous swarm state: " + e.getMessage());
+            throw new SwarmException(Kind.INTERNAL, "failed to remove the previous swarm state: " + e.getMessage());
         } finally {
             commands.unlock();
         }
@@ -426,13 +429,13 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             attempt.abandoned = true;
             throw SwarmErrors.joinTimeout();
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof ApiException refusal) {
+            if (e.getCause() instanceof SwarmException refusal) {
                 throw refusal;
             }
             throw new IllegalStateException("a join attempt failed unexpectedly", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(500, "the daemon is shutting down");
+            throw new SwarmException(Kind.INTERNAL, "the daemon is shutting down");
         }
     }
 
@@ -453,12 +456,15 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             fail(attempt, node, SwarmErrors.of(e));
         } catch (CommandException e) {
             fail(attempt, node, SwarmErrors.of(e));
-        } catch (ApiException e) {
+        } catch (SwarmException e) {
             fail(attempt, node, e);
         } catch (CredentialException | IOException e) {
-            fail(attempt, node, new ApiException(500, String.valueOf(e.getMessage())));
+            fail(attempt, node, new SwarmException(Kind.INTERNAL, String.valueOf(e.getMessage())));
         } catch (InterruptedException e) {
-            fail(attempt, node, new ApiException(503, "the join was cancelled by a request to leave the swarm"));
+            fail(
+                    attempt,
+                    node,
+                    new SwarmException(Kind.UNAVAILABLE, "the join was cancelled by a request to leave the swarm"));
         }
     }
 
@@ -467,8 +473,9 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             throws IOException, CredentialException, InterruptedException {
         NodeCredentials credentials = enrolled.credentials().withKeyEncryptionVersion(enrolled.unlockKeyVersion());
         if (credentials.identity().isManager() && !enrolment.acceptsManagers(remote, credentials)) {
-            throw new ApiException(
-                    400, SwarmErrors.managedByDocker(credentials.identity().nodeId()));
+            throw new SwarmException(
+                    Kind.INVALID,
+                    SwarmErrors.managedByDocker(credentials.identity().nodeId()));
         }
         folder.credentials().save(credentials, enrolled.unlockKey());
         Setup setup = new Setup(
@@ -499,7 +506,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
     }
 
-    private void fail(JoinAttempt attempt, @Nullable RunningNode node, ApiException refusal) {
+    private void fail(JoinAttempt attempt, @Nullable RunningNode node, SwarmException refusal) {
         LOG.warn("swarm: failed to join: {}", refusal.getMessage());
         if (node != null) {
             node.close();
@@ -546,7 +553,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             folder.delete();
             phase = new Phase.Inactive("");
         } catch (IOException e) {
-            throw new ApiException(500, "failed to remove the swarm state: " + e.getMessage());
+            throw new SwarmException(Kind.INTERNAL, "failed to remove the swarm state: " + e.getMessage());
         } finally {
             commands.unlock();
         }
@@ -615,7 +622,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             switch (store.load(parsed)) {
                 case Stored.Ready ready -> resume(ready.credentials(), parsed);
                 case Stored.Locked locked -> throw SwarmErrors.wrongUnlockKey();
-                case Stored.Absent nothing -> throw new ApiException(500, "the node certificate is missing");
+                case Stored.Absent nothing ->
+                    throw new SwarmException(Kind.INTERNAL, "the node certificate is missing");
             }
             if (phase instanceof Phase.Active inside) {
                 awaitRegistered(inside.node());
@@ -623,7 +631,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         } catch (CredentialException e) {
             throw SwarmErrors.wrongUnlockKey();
         } catch (IOException e) {
-            throw new ApiException(500, String.valueOf(e.getMessage()));
+            throw new SwarmException(Kind.INTERNAL, String.valueOf(e.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {

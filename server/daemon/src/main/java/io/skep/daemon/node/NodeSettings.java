@@ -1,7 +1,6 @@
 package io.skep.daemon.node;
 
 import io.skep.agent.exec.TaskExecutor;
-import io.skep.api.NodeCallHandler;
 import io.skep.common.NodeConditions;
 import io.skep.wire.GenericResource;
 import java.nio.file.Path;
@@ -39,7 +38,7 @@ public record NodeSettings(
         String advertiseAddress,
         List<String> managerHints,
         @Nullable LanDnsService lanNames,
-        NodeCallHandler calls,
+        NodeCallResponder calls,
         Optional<Path> dockerDataRoot,
         NodeConditions conditions,
         TrustedClock clock) {

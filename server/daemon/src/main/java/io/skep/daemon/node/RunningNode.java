@@ -20,8 +20,8 @@ import io.skep.agent.transport.LocalManager;
 import io.skep.agent.transport.ManagerChannels;
 import io.skep.agent.transport.ManagerTransport;
 import io.skep.api.backend.RemoteRegistry;
+import io.skep.api.backend.SwarmException;
 import io.skep.api.backend.SwarmNode;
-import io.skep.api.http.ApiException;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeCondition;
@@ -629,7 +629,7 @@ final class RunningNode implements AutoCloseable {
         NodeLocation before = location;
         try {
             location = follower.afterChange(before, SwarmAddresses.ofHost());
-        } catch (ApiException e) {
+        } catch (SwarmException e) {
             LOG.debug("swarm: interfaces changed while being read: {}", e.getMessage());
             addressChanges.offer(true);
             return;

@@ -1,6 +1,7 @@
 package io.skep.daemon.node;
 
-import io.skep.api.http.ApiException;
+import io.skep.api.backend.SwarmException;
+import io.skep.api.backend.SwarmException.Kind;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.Inet4Address;
@@ -64,18 +65,19 @@ record SwarmAddresses(List<Interface> interfaces) {
             }
             return new SwarmAddresses(found);
         } catch (SocketException e) {
-            throw new ApiException(500, "failed to read the host's addresses: " + e.getMessage());
+            throw new SwarmException(Kind.INTERNAL, "failed to read the host's addresses: " + e.getMessage());
         }
     }
 
     /** Reads where to listen. */
     HostPort listen(String text) {
         if (text.isEmpty()) {
-            throw new ApiException(400, "invalid ListenAddr \"\": invalid empty address");
+            throw new SwarmException(Kind.INVALID, "invalid ListenAddr \"\": invalid empty address");
         }
         return parse(text, PORT_DEFAULT)
-                .orElseThrow(() -> new ApiException(
-                        400, "listen address must be an IP address or network interface (with optional port number)"));
+                .orElseThrow(() -> new SwarmException(
+                        Kind.INVALID,
+                        "listen address must be an IP address or network interface (with optional port number)"));
     }
 
     /**
@@ -89,16 +91,16 @@ record SwarmAddresses(List<Interface> interfaces) {
         if (!text.isEmpty()) {
             return parse(text, listen.port())
                     .filter(found -> !found.host().isAnyLocalAddress())
-                    .orElseThrow(() -> new ApiException(
-                            400,
+                    .orElseThrow(() -> new SwarmException(
+                            Kind.INVALID,
                             "advertise address must be a non-zero IP address or network interface (with optional port"
                                     + " number)"));
         }
         if (!defaultText.isEmpty()) {
             InetAddress found = host(defaultText)
                     .filter(address -> !address.isAnyLocalAddress())
-                    .orElseThrow(() -> new ApiException(
-                            400,
+                    .orElseThrow(() -> new SwarmException(
+                            Kind.INVALID,
                             "default advertise address must be a non-zero IP address or network interface (without a"
                                     + " port number)"));
             return new HostPort(found, listen.port());
@@ -116,8 +118,8 @@ record SwarmAddresses(List<Interface> interfaces) {
         }
         return Optional.of(host(text)
                 .filter(address -> !address.isAnyLocalAddress())
-                .orElseThrow(() -> new ApiException(
-                        400,
+                .orElseThrow(() -> new SwarmException(
+                        Kind.INVALID,
                         "data path address must be a non-zero IP address or network interface (without a port"
                                 + " number)")));
     }
@@ -128,7 +130,7 @@ record SwarmAddresses(List<Interface> interfaces) {
             socket.connect(remote);
             return socket.getLocalAddress();
         } catch (IOException e) {
-            throw new ApiException(503, "no route to " + remote.getHostString() + ": " + e.getMessage());
+            throw new SwarmException(Kind.UNAVAILABLE, "no route to " + remote.getHostString() + ": " + e.getMessage());
         }
     }
 
@@ -181,8 +183,8 @@ record SwarmAddresses(List<Interface> interfaces) {
             }
             List<InetAddress> usable = usable(each);
             if (usable.size() > 1) {
-                throw new ApiException(
-                        400,
+                throw new SwarmException(
+                        Kind.INVALID,
                         "could not choose an IP address to advertise since this system has multiple addresses on"
                                 + " interface " + each.name() + " ("
                                 + usable.get(0).getHostAddress() + " and "
@@ -192,8 +194,8 @@ record SwarmAddresses(List<Interface> interfaces) {
                 continue;
             }
             if (only != null) {
-                throw new ApiException(
-                        400,
+                throw new SwarmException(
+                        Kind.INVALID,
                         "could not choose an IP address to advertise since this system has multiple addresses on"
                                 + " different interfaces (" + only.getHostAddress() + " on " + interfaceName + " and "
                                 + usable.get(0).getHostAddress() + " on " + each.name() + ")");
@@ -202,7 +204,8 @@ record SwarmAddresses(List<Interface> interfaces) {
             interfaceName = each.name();
         }
         if (only == null) {
-            throw new ApiException(400, "could not find the system's IP address - specify one with --advertise-addr");
+            throw new SwarmException(
+                    Kind.INVALID, "could not find the system's IP address - specify one with --advertise-addr");
         }
         return only;
     }

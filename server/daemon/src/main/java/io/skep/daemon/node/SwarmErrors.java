@@ -2,9 +2,10 @@ package io.skep.daemon.node;
 
 import io.grpc.Status;
 import io.skep.agent.ca.EnrolmentException;
-import io.skep.api.http.ApiException;
+import io.skep.api.backend.SwarmException;
+import io.skep.api.backend.SwarmException.Kind;
+import io.skep.common.RpcErrors;
 import io.skep.control.model.CommandException;
-import java.util.Locale;
 
 /** The errors of swarm commands, with Docker's exact messages, which users and scripts rely on. */
 final class SwarmErrors {
@@ -16,19 +17,19 @@ final class SwarmErrors {
 
     private SwarmErrors() {}
 
-    static ApiException alreadyInSwarm() {
-        return new ApiException(
-                503,
+    static SwarmException alreadyInSwarm() {
+        return new SwarmException(
+                Kind.UNAVAILABLE,
                 "This node is already part of a swarm. Use \"docker swarm leave\" to leave this swarm and join another"
                         + " one.");
     }
 
-    static ApiException notInSwarm() {
-        return new ApiException(503, "This node is not part of a swarm");
+    static SwarmException notInSwarm() {
+        return new SwarmException(Kind.UNAVAILABLE, "This node is not part of a swarm");
     }
 
-    static ApiException locked() {
-        return new ApiException(503, lockedText());
+    static SwarmException locked() {
+        return new SwarmException(Kind.UNAVAILABLE, lockedText());
     }
 
     static String lockedText() {
@@ -47,22 +48,23 @@ final class SwarmErrors {
                 + " and \"docker swarm join\" to join again";
     }
 
-    static ApiException leaveLocked() {
-        return new ApiException(
-                503, "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.");
+    static SwarmException leaveLocked() {
+        return new SwarmException(
+                Kind.UNAVAILABLE,
+                "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.");
     }
 
-    static ApiException wrongUnlockKey() {
-        return new ApiException(401, "swarm could not be unlocked: invalid key provided");
+    static SwarmException wrongUnlockKey() {
+        return new SwarmException(Kind.UNAUTHORIZED, "swarm could not be unlocked: invalid key provided");
     }
 
-    static ApiException notLocked() {
-        return new ApiException(409, "swarm is not locked");
+    static SwarmException notLocked() {
+        return new SwarmException(Kind.CONFLICT, "swarm is not locked");
     }
 
-    static ApiException joinTimeout() {
-        return new ApiException(
-                503,
+    static SwarmException joinTimeout() {
+        return new SwarmException(
+                Kind.UNAVAILABLE,
                 "Timeout was reached before node joined. The attempt to join the swarm will continue in the background."
                         + " Use the \"docker info\" command to see the current swarm status of your node.");
     }
@@ -78,10 +80,10 @@ final class SwarmErrors {
      * @param reachable managers that answer, this one among them
      * @param unreachable managers that do not
      */
-    static ApiException leavingManager(long reachable, long unreachable) {
+    static SwarmException leavingManager(long reachable, long unreachable) {
         if (reachable + unreachable == 1) {
-            return new ApiException(
-                    503,
+            return new SwarmException(
+                    Kind.UNAVAILABLE,
                     LEAVING_MANAGER
                             + "Removing the last manager erases all current state of the swarm. Use `--force` to ignore"
                             + " this message. ");
@@ -90,44 +92,37 @@ final class SwarmErrors {
                 ? "Removing this node leaves " + (reachable - 1) + " managers out of " + (reachable + unreachable)
                         + ". Without a Raft quorum your swarm will be inaccessible. "
                 : "";
-        return new ApiException(503, LEAVING_MANAGER + loss + RESTORE_HINT);
+        return new SwarmException(Kind.UNAVAILABLE, LEAVING_MANAGER + loss + RESTORE_HINT);
     }
 
     /** A manager that has lost its cluster must not leave by accident either. */
-    static ApiException leavingLostManager() {
-        return new ApiException(
-                503, LEAVING_MANAGER + "Doing so may lose the consensus of your cluster. " + RESTORE_HINT);
+    static SwarmException leavingLostManager() {
+        return new SwarmException(
+                Kind.UNAVAILABLE, LEAVING_MANAGER + "Doing so may lose the consensus of your cluster. " + RESTORE_HINT);
     }
 
-    static ApiException of(EnrolmentException e) {
+    static SwarmException of(EnrolmentException e) {
         return e.code()
-                .map(code ->
-                        new ApiException(httpStatus(code.name()), grpc(code.name(), String.valueOf(e.getMessage()))))
-                .orElseGet(() -> new ApiException(500, String.valueOf(e.getMessage())));
+                .map(code -> new SwarmException(
+                        kind(code.name()), RpcErrors.format(code.name(), String.valueOf(e.getMessage()))))
+                .orElseGet(() -> new SwarmException(Kind.INTERNAL, String.valueOf(e.getMessage())));
     }
 
-    static ApiException of(CommandException e) {
-        return new ApiException(httpStatus(e.code().name()), grpc(e.code().name(), e.text()));
+    static SwarmException of(CommandException e) {
+        return new SwarmException(
+                kind(e.code().name()), RpcErrors.format(e.code().name(), e.text()));
     }
 
-    private static String grpc(String code, String text) {
-        StringBuilder camel = new StringBuilder();
-        for (String word : code.split("_", -1)) {
-            camel.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
-        }
-        return "rpc error: code = " + camel + " desc = " + text;
-    }
-
-    private static int httpStatus(String code) {
+    private static Kind kind(String code) {
         return switch (code) {
-            case "INVALID_ARGUMENT", "FAILED_PRECONDITION", "OUT_OF_RANGE" -> 400;
-            case "UNAUTHENTICATED" -> 401;
-            case "PERMISSION_DENIED" -> 403;
-            case "NOT_FOUND" -> 404;
-            case "ALREADY_EXISTS" -> 409;
-            case "UNIMPLEMENTED" -> 501;
-            case "UNAVAILABLE" -> 503;
-            default -> 500;
+            case "INVALID_ARGUMENT", "FAILED_PRECONDITION", "OUT_OF_RANGE" -> Kind.INVALID;
+            case "UNAUTHENTICATED" -> Kind.UNAUTHORIZED;
+            case "PERMISSION_DENIED" -> Kind.FORBIDDEN;
+            case "NOT_FOUND" -> Kind.NOT_FOUND;
+            case "ALREADY_EXISTS" -> Kind.CONFLICT;
+            case "UNIMPLEMENTED" -> Kind.NOT_IMPLEMENTED;
+            case "UNAVAILABLE" -> Kind.UNAVAILABLE;
+            default -> Kind.INTERNAL;
         };
     }
 }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.skep.api.backend.SwarmException;
 import io.skep.api.backend.SwarmNode.InitRequest;
 import io.skep.api.backend.SwarmNode.LocalState;
 import io.skep.api.backend.SwarmNode.Status;
-import io.skep.api.http.ApiException;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.manager.ClusterAccess;
@@ -107,7 +107,7 @@ class NodeRunnerTest {
                         NodeSpec.Availability.ACTIVE,
                         List.of(),
                         0)))
-                .isInstanceOf(ApiException.class)
+                .isInstanceOf(SwarmException.class)
                 .hasMessageStartingWith("manager stopped: ");
         assertThat(second.status().state()).isEqualTo(LocalState.INACTIVE);
         assertThat(hosts.swarmDirectory(2)).doesNotExist();
@@ -273,7 +273,7 @@ class NodeRunnerTest {
     void leavingManagerIsRemovedFromRaft() throws Exception {
         hosts.formManagers(3);
         assertThatThrownBy(() -> hosts.node(2).leave(false))
-                .isInstanceOf(ApiException.class)
+                .isInstanceOf(SwarmException.class)
                 .hasMessage("You are attempting to leave the swarm on a node that is participating as a manager. The"
                         + " only way to restore a swarm that has lost consensus is to reinitialize it with"
                         + " `--force-new-cluster`. Use `--force` to suppress this message.");
@@ -302,8 +302,8 @@ class NodeRunnerTest {
         hosts.start(2);
         assertThatThrownBy(() -> hosts.join(2, 1, old))
                 .isInstanceOfSatisfying(
-                        ApiException.class,
-                        refusal -> assertThat(refusal.status()).isEqualTo(400))
+                        SwarmException.class,
+                        refusal -> assertThat(refusal.kind()).isEqualTo(SwarmException.Kind.INVALID))
                 .hasMessage("rpc error: code = InvalidArgument desc = A valid join token is necessary to join this"
                         + " cluster");
         assertThatThrownBy(() -> hosts.join(2, 1, "nonsense")).hasMessage("invalid join token");
@@ -319,8 +319,8 @@ class NodeRunnerTest {
         hosts.start(2);
         assertThatThrownBy(() -> hosts.join(2, 9, hosts.tokens(1).getWorker()))
                 .isInstanceOfSatisfying(
-                        ApiException.class,
-                        refusal -> assertThat(refusal.status()).isEqualTo(503))
+                        SwarmException.class,
+                        refusal -> assertThat(refusal.kind()).isEqualTo(SwarmException.Kind.UNAVAILABLE))
                 .hasMessage("rpc error: code = Unavailable desc = connection error: desc = \"transport: Error while"
                         + " dialing: dial tcp " + hosts.address(9) + ": connect: connection refused\"");
     }
@@ -338,8 +338,8 @@ class NodeRunnerTest {
         assertThatThrownBy(() -> locked.leave(false)).hasMessageStartingWith("Swarm is encrypted and locked.");
         assertThatThrownBy(() -> locked.unlock(wrongKey()))
                 .isInstanceOfSatisfying(
-                        ApiException.class,
-                        refusal -> assertThat(refusal.status()).isEqualTo(401))
+                        SwarmException.class,
+                        refusal -> assertThat(refusal.kind()).isEqualTo(SwarmException.Kind.UNAUTHORIZED))
                 .hasMessage("swarm could not be unlocked: invalid key provided");
         locked.unlock(key);
         assertThat(configExists(1, "secretive")).isTrue();
@@ -385,7 +385,7 @@ class NodeRunnerTest {
             try {
                 restarted.unlock(before);
                 return false;
-            } catch (ApiException e) {
+            } catch (SwarmException e) {
                 return restarted.status().state() == LocalState.LOCKED;
             }
         });

@@ -3,7 +3,7 @@ package io.skep.daemon.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.api.http.ApiException;
+import io.skep.api.backend.SwarmException;
 import io.skep.daemon.node.SwarmAddresses.HostPort;
 import io.skep.daemon.node.SwarmAddresses.Interface;
 import java.net.InetAddress;
@@ -42,8 +42,8 @@ class SwarmAddressesTest {
     void doesNotResolveHostNames(String said) {
         assertThatThrownBy(() -> ONE.listen(said))
                 .isInstanceOfSatisfying(
-                        ApiException.class,
-                        refusal -> assertThat(refusal.status()).isEqualTo(400))
+                        SwarmException.class,
+                        refusal -> assertThat(refusal.kind()).isEqualTo(SwarmException.Kind.INVALID))
                 .hasMessage("listen address must be an IP address or network interface (with optional port number)");
     }
 
@@ -64,7 +64,7 @@ class SwarmAddressesTest {
     @ValueSource(strings = {"foo", "eth9", "0.0.0.0", "docker.example.com:2377"})
     void rejectsUnreachableAdvertiseAddress(String said) {
         assertThatThrownBy(() -> ONE.advertise(said, "", ONE.listen("0.0.0.0")))
-                .isInstanceOf(ApiException.class)
+                .isInstanceOf(SwarmException.class)
                 .hasMessage("advertise address must be a non-zero IP address or network interface (with optional port"
                         + " number)");
     }

@@ -2,6 +2,7 @@ package io.skep.daemon.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.api.backend.SwarmException;
 import io.skep.control.model.CommandException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,13 +24,13 @@ class SwarmErrorsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "INVALID_ARGUMENT, 400, rpc error: code = InvalidArgument desc = no",
-        "UNAVAILABLE, 503, rpc error: code = Unavailable desc = no",
-        "UNKNOWN, 500, rpc error: code = Unknown desc = no"
+        "INVALID_ARGUMENT, INVALID, rpc error: code = InvalidArgument desc = no",
+        "UNAVAILABLE, UNAVAILABLE, rpc error: code = Unavailable desc = no",
+        "UNKNOWN, INTERNAL, rpc error: code = Unknown desc = no"
     })
-    void forwardsManagerError(CommandException.Code code, int status, String text) {
+    void forwardsManagerError(CommandException.Code code, SwarmException.Kind kind, String text) {
         assertThat(SwarmErrors.of(new CommandException(code, "no"))).satisfies(refusal -> {
-            assertThat(refusal.status()).isEqualTo(status);
+            assertThat(refusal.kind()).isEqualTo(kind);
             assertThat(refusal).hasMessage(text);
         });
     }

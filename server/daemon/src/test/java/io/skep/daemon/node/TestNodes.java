@@ -1,10 +1,9 @@
 package io.skep.daemon.node;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.NodeCallHandler;
+import io.skep.api.backend.SwarmException;
 import io.skep.api.backend.SwarmNode.InitRequest;
 import io.skep.api.backend.SwarmNode.JoinRequest;
-import io.skep.api.http.ApiException;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.CertificateRequest;
 import io.skep.certs.swarm.NodeCredentialStore.Stored;
@@ -105,7 +104,7 @@ final class TestNodes implements AutoCloseable {
                 advertise,
                 List.of(managerHints),
                 null,
-                new NodeCallHandler(null),
+                (_, _, call) -> call.cancel("this node has no API", null),
                 Optional.empty(),
                 conditions,
                 clock));
@@ -334,7 +333,7 @@ final class TestNodes implements AutoCloseable {
     ClusterState tryRead(int asked) {
         try {
             return cluster(asked).read();
-        } catch (CommandException | ApiException e) {
+        } catch (CommandException | SwarmException e) {
             return ClusterState.empty();
         }
     }

@@ -70,7 +70,7 @@ final class RaftSafety {
         static Before of(RaftCore core) {
             return new Before(
                     core.hardState(),
-                    core.role() == RaftCore.Role.LEADER,
+                    core.role() == RaftState.Role.LEADER,
                     core.commitIndex(),
                     core.log().lastIndex(),
                     core.log().lastTerm(),
@@ -205,7 +205,7 @@ final class RaftSafety {
         terms(id, before, inputs, core);
         entries(id, before, core);
         membership(id, core);
-        if (core.role() == RaftCore.Role.LEADER) {
+        if (core.role() == RaftState.Role.LEADER) {
             if (!before.leader()) {
                 elected(id, before, core, stable);
             }
@@ -239,7 +239,7 @@ final class RaftSafety {
             if (fromLeader || message.hasAppendAnswer() || message.hasVoteAnswer()) {
                 require(
                         state.getTerm() >= message.getTerm()
-                                && (message.getTerm() <= old.getTerm() || core.role() != RaftCore.Role.LEADER),
+                                && (message.getTerm() <= old.getTerm() || core.role() != RaftState.Role.LEADER),
                         Rule.ELECTIONS,
                         () -> id + " ignored a higher term");
             }
@@ -382,7 +382,7 @@ final class RaftSafety {
         require(commit <= log.lastIndex(), Rule.COMMITMENT, () -> id + " committed entries that it lacks");
         Voter self = new Voter(id, core.hardState().getIncarnation());
         boolean alone = voters(before.membership()).equals(Set.of(self));
-        if (core.role() == RaftCore.Role.LEADER || (alone && commit > commitIndex())) {
+        if (core.role() == RaftState.Role.LEADER || (alone && commit > commitIndex())) {
             require(
                     alone || log.term(commit) == core.term(),
                     Rule.COMMITMENT,

@@ -440,7 +440,7 @@ final class RaftSimulation {
 
         private boolean leads() {
             RaftCore running = core;
-            return running != null && running.role() == RaftCore.Role.LEADER;
+            return running != null && running.role() == RaftState.Role.LEADER;
         }
 
         /** Reading the files is slow, so a plain append that left nothing unsynced is mostly taken at its word. */

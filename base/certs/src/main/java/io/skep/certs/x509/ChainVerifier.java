@@ -19,8 +19,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a peer's certificate chain up to a trusted root, step by step, so that a rejection can state the exact
- * reason.
+ * Verifies a peer's certificate chain with the JDK's PKIX validator. The path is selected here, because the JDK's path
+ * builder does not say why it found none, and cannot accept a start date in the future on a host whose clock is behind.
  *
  * <p>As TLS requires, each certificate must be signed by the next. The path ends at the first certificate that is a
  * trusted root or is signed by one. Later certificates are ignored, so a peer may send a cross-signed certificate that
@@ -97,8 +97,8 @@ public final class ChainVerifier {
     }
 
     /**
-     * The certificates as objects of the JDK's own: they remember that their signature was checked. A TLS library may
-     * hand over others, each of which the JDK would read and check anew.
+     * Converts to the JDK's certificate class, which caches a verified signature. The JDK would parse and verify the
+     * objects of a TLS library again at each use.
      */
     private static List<X509Certificate> toJdkCertificates(List<X509Certificate> chain) throws PeerRejectedException {
         List<X509Certificate> own = new ArrayList<>(chain.size());
@@ -181,7 +181,7 @@ public final class ChainVerifier {
         }
     }
 
-    /** Fails unless the certificate holds the DNS name, letter by letter; wildcards are not looked at. */
+    /** Fails unless the certificate has exactly this DNS name; wildcards do not match. */
     public static void requireName(X509Certificate leaf, String expected) throws PeerRejectedException {
         try {
             Collection<List<?>> names = leaf.getSubjectAlternativeNames();

@@ -1,26 +1,15 @@
 package io.skep.engine.container;
 
 import com.google.protobuf.Any;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.FieldMask;
 import io.grpc.StatusRuntimeException;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
-import io.skep.common.OciMount;
-import io.skep.common.OutputStreamKind;
 import io.skep.common.Times;
-import io.skep.containerd.Containerd;
 import io.skep.containerd.ContainerdTasks;
 import io.skep.containerd.ContainerdTasks.Exit;
-import io.skep.containerd.ContainerdTasks.Streams;
-import io.skep.containerd.containers.CreateContainerRequest;
-import io.skep.containerd.containers.DeleteContainerRequest;
-import io.skep.containerd.containers.UpdateContainerRequest;
 import io.skep.containerd.tasktypes.Process;
-import io.skep.containerd.types.Mount;
+import io.skep.containerd.tasktypes.Status;
 import io.skep.engine.file.ConfinedRoot;
-import io.skep.engine.file.ContainerUser;
-import io.skep.engine.file.LayeredFileReader;
 import io.skep.engine.file.MountedRoot;
 import io.skep.engine.log.ContainerLog;
 import io.skep.engine.record.Config;
@@ -35,38 +24,24 @@ import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.ProcessList;
 import io.skep.engine.record.Resources;
 import io.skep.engine.record.RestartPolicy;
-import io.skep.engine.runtime.AppArmor;
-import io.skep.engine.runtime.Devices;
 import io.skep.engine.runtime.HostConfigValidator;
 import io.skep.engine.runtime.OciSpecification;
-import io.skep.engine.runtime.OciSpecification.RuntimeEnvironment;
 import io.skep.engine.runtime.SecurityOptions;
-import io.skep.engine.runtime.SharedMemory;
 import io.skep.image.CommitSource;
 import io.skep.image.ImageSource;
-import io.skep.linux.AtomicFiles;
 import io.skep.linux.LinuxException;
-import io.skep.linux.LinuxFiles;
 import io.skep.network.Networking;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -81,9 +56,9 @@ import org.slf4j.LoggerFactory;
  * The intent to run is persisted before the start, and an exit before it is reported. So whenever the engine dies, the
  * next one knows which containers to look for and gets their state from containerd ({@link #recover}).
  *
- * <p>Each start creates a {@link Run}. A virtual thread waits for its exit, releases networks and mounts, records the
- * exit status, and starts the next run if the restart policy requires it. The restart delay doubles from 100 ms up to a
- * minute and resets after a run of 10 s.
+ * <p>Each start creates a {@link ContainerRun}, prepared by {@link RunLauncher}. A virtual thread waits for its exit,
+ * releases networks and mounts, records the exit status, and has {@link RestartManager} schedule the next run if the
+ * restart policy requires it. Only this class changes the record.
  *
  * <p>Thread-safe. Mutating methods hold {@link #lock}, also during containerd calls, so changes to one container are
  * serialized. Waiting for an exit does not hold the lock.
@@ -95,87 +70,62 @@ public final class Container implements CommitSource {
     private static final Logger LOG = LoggerFactory.getLogger(Container.class);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
-    static final Duration INPUT_TIMEOUT = Duration.ofSeconds(2);
-    private static final Duration RESTART_DELAY_MIN = Duration.ofMillis(100);
-    private static final Duration RESTART_DELAY_MAX = Duration.ofMinutes(1);
-    private static final Duration STEADY_RUN = Duration.ofSeconds(10);
-    private static final Map<String, String> LAYER_DIRECTORIES =
-            Map.of("lowerdir", "LowerDir", "upperdir", "UpperDir", "workdir", "WorkDir");
-    private static final int NOT_FOUND_CODE = 127;
-    private static final int NOT_EXECUTABLE_CODE = 126;
-    private static final int START_FAILED_CODE = 128;
-    private static final int UNKNOWN_CODE = 255;
-
-    /** One run of the container. */
-    private static final class Run {
-        final ProcessOutput output;
-        final CompletableFuture<Exit> exit = new CompletableFuture<>();
-        final List<AutoCloseable> pipes = new ArrayList<>();
-        /** Null inside for a container without input. */
-        final CompletableFuture<Pipes.@Nullable PipeWriter> input = new CompletableFuture<>();
-        /** Null when signals go through the runtime, as for a run that was taken over. */
-        @Nullable
-        ProcessDescriptor process;
-
-        /** Whether the stop signal was sent. */
-        boolean stopping;
-
-        Run(ProcessOutput output) {
-            this.output = output;
-        }
-    }
 
     private final ContainerContext context;
     private final ContainerdTasks tasks;
     private final ContainerLog log;
     private final Consumer<Container> onRemoved;
+    private final ContainerStorage storage;
+    private final RunLauncher launcher;
+    private final RestartManager restarts;
+    private final AttachedClients clients;
+    private final PendingCleanups pendingCleanups = new PendingCleanups();
     private final ReentrantLock lock = new ReentrantLock();
     private volatile ContainerRecord record;
-    private volatile @Nullable Run run;
-    private Duration restartDelay = RESTART_DELAY_MIN;
-    private @Nullable Future<?> restart;
+    private volatile @Nullable ContainerRun run;
+    private @Nullable HealthMonitor health;
+
     /** Set during a restart by a user, so that observers such as a task do not see the container as exited. */
     private boolean restartedByUser;
 
-    /** Variables of the next runs that no record holds. */
-    private volatile @Nullable SecretVariables secrets;
-
-    private @Nullable HealthMonitor health;
-    private final List<Attachment> waiting = new ArrayList<>();
-    private final PendingCleanups pendingCleanups = new PendingCleanups();
     private CompletableFuture<Integer> nextExit = new CompletableFuture<>();
     private final CompletableFuture<Integer> firstExit = new CompletableFuture<>();
     private final CompletableFuture<Integer> removed = new CompletableFuture<>();
 
-    /** @param whenGone called once, when nothing is left of the container */
-    Container(ContainerContext parts, ContainerRecord record, ContainerLog log, Consumer<Container> whenGone) {
-        this.context = parts;
-        this.tasks = new ContainerdTasks(parts.containerd(), parts.runtimes().callTimeout());
+    /** @param onRemoved called once, when the container has been removed */
+    Container(ContainerContext context, ContainerRecord record, ContainerLog log, Consumer<Container> onRemoved) {
+        this.context = context;
+        this.tasks =
+                new ContainerdTasks(context.containerd(), context.runtimes().callTimeout());
         this.record = record;
         this.log = log;
-        this.onRemoved = whenGone;
+        this.onRemoved = onRemoved;
+        this.storage = new ContainerStorage(record.getId(), context.containerd(), context.layers());
+        this.launcher = new RunLauncher(context, tasks, isBuildStep());
+        this.restarts =
+                new RestartManager(context.timer(), () -> context.executor().execute(this::restartByPolicy));
+        this.clients = new AttachedClients(record.getConfig().getStdinOnce(), () -> emitEvent("detach", Map.of()));
     }
 
     public String id() {
         return record.getId();
     }
 
-    /** Returns all that is known of the container at the moment. */
+    /** Returns the container's current record. */
     @Override
     public ContainerRecord record() {
         return record;
     }
 
-    /** Returns the configuration for an image of this container: what is asked for, and its own for the rest. */
+    /** Returns the image configuration for a commit: the requested values, with the container's as defaults. */
     public Config mergeConfig(Config requested) {
-        Config own = record.getConfig();
-        Config.Builder merged = ContainerConfigMerger.config(requested, own).toBuilder();
+        Config containerConfig = record.getConfig();
+        Config.Builder merged = ContainerConfigMerger.config(requested, containerConfig).toBuilder();
         if (requested.getOnBuildCount() == 0) {
-            merged.addAllOnBuild(own.getOnBuildList());
+            merged.addAllOnBuild(containerConfig.getOnBuildList());
         }
-        if (!requested.hasStopTimeout() && own.hasStopTimeout()) {
-            merged.setStopTimeout(own.getStopTimeout());
+        if (!requested.hasStopTimeout() && containerConfig.hasStopTimeout()) {
+            merged.setStopTimeout(containerConfig.getStopTimeout());
         }
         return merged.build();
     }
@@ -191,7 +141,7 @@ public final class Container implements CommitSource {
 
     /** Sets environment variables for later runs that are neither persisted nor shown. */
     public void setSecretVariables(SecretVariables variables) {
-        secrets = variables;
+        launcher.setSecretVariables(variables);
     }
 
     private ContainerStatus status() {
@@ -202,57 +152,34 @@ public final class Container implements CommitSource {
         return status() == ContainerStatus.RUNNING || status() == ContainerStatus.PAUSED;
     }
 
+    private boolean isRunningOrRestarting() {
+        return isRunning() || status() == ContainerStatus.RESTARTING;
+    }
+
     // ---- creation and removal
 
     /** Creates the writable layer and the containerd container. */
     void create(ImageSource.Image image) throws IOException {
-        ContainerRecord newRun = record;
         try {
-            context.containerd()
-                    .containers()
-                    .create(CreateContainerRequest.newBuilder()
-                            .setContainer(io.skep.containerd.containers.Container.newBuilder()
-                                    .setId(newRun.getId())
-                                    .setImage(newRun.getConfig().getImage())
-                                    .setRuntime(context.runtimes()
-                                            .of(newRun.getHostConfig().getRuntime()))
-                                    .setSnapshotter(newRun.getSnapshotter())
-                                    // Named before it is made, so that the collector finds it in use at once.
-                                    .setSnapshotKey(newRun.getId())
-                                    .setSpec(Any.newBuilder()
-                                            .setTypeUrl("types.containerd.io/opencontainers/runtime-spec/1/Spec")
-                                            .setValue(ByteString.copyFromUtf8("{}"))))
-                            .build());
-            // What a step of a build writes becomes the next layer as it is.
-            List<Mount> rootfs = isBuildStep()
-                    ? context.layers().prepare(id(), image.chainId())
-                    : new InitLayer(context.containerd(), context.layers()).prepare(id(), image.chainId());
-            context.mounts().populate(newRun, rootfs);
-            context.records().save(newRun);
+            storage.createContainer(record, context.runtimes());
+            context.mounts().populate(record, storage.createLayer(image.chainId(), isBuildStep()));
+            context.records().save(record);
         } catch (StatusRuntimeException e) {
-            deleteFromContainerd();
+            storage.delete();
             throw EngineException.internal(
                     "failed to create container file system: " + e.getStatus().getDescription(), e);
         } catch (IOException | RuntimeException e) {
-            deleteFromContainerd();
+            storage.delete();
             throw e;
         }
         emitEvent("create", Map.of());
     }
 
-    private void deleteFromContainerd() {
-        context.layers().discard(id());
-        DeleteContainerRequest request =
-                DeleteContainerRequest.newBuilder().setId(id()).build();
-        var _ = Containerd.ignoreNotFound(
-                () -> context.containerd().containers().delete(request));
-    }
-
     /**
      * Removes the container.
      *
-     * @param force whether one that runs is killed
-     * @param volumes whether its volumes without a name go with it
+     * @param force whether to kill a running container
+     * @param volumes whether to remove its anonymous volumes
      */
     void remove(boolean force, boolean volumes) throws InterruptedException {
         lock.lock();
@@ -260,41 +187,31 @@ public final class Container implements CommitSource {
             if (status() == ContainerStatus.REMOVING) {
                 throw EngineException.conflict("removal of container " + id() + " is already in progress");
             }
-            if (isRunning() || status() == ContainerStatus.RESTARTING) {
-                if (!force) {
-                    throw EngineException.conflict("cannot remove container \"/" + record.getName()
-                            + "\": container is " + statusName(status())
-                            + (status() == ContainerStatus.PAUSED
-                                    ? " and must be unpaused first"
-                                    : ": stop the container before removing or force remove"));
-                }
+            if (isRunningOrRestarting() && !force) {
+                throw EngineException.conflict("cannot remove container \"/" + record.getName()
+                        + "\": container is " + statusName(status())
+                        + (status() == ContainerStatus.PAUSED
+                                ? " and must be unpaused first"
+                                : ": stop the container before removing or force remove"));
             }
         } finally {
             lock.unlock();
         }
-        if (isRunning() || status() == ContainerStatus.RESTARTING) {
+        if (isRunningOrRestarting()) {
             stop(SignalNames.KILL, Duration.ZERO);
         }
         if (!delete(volumes)) {
-            // The kill has triggered the automatic removal, which does what this call was to do.
+            // The kill has triggered the automatic removal, which does the rest.
             removed.join();
             return;
         }
-        List<Attachment> left;
-        lock.lock();
-        try {
-            left = List.copyOf(waiting);
-            waiting.clear();
-        } finally {
-            lock.unlock();
-        }
-        left.forEach(attachment -> attachment.listener.end());
+        clients.endAll();
         onRemoved.accept(this);
         emitEvent("destroy", Map.of());
         removed.complete(record.getState().getExitCode());
     }
 
-    /** Deletes what the stopped container has on this host. Returns false if another removal has done so. */
+    /** Deletes the stopped container's resources. Returns false if another removal has started. */
     private boolean delete(boolean volumes) {
         lock.lock();
         try {
@@ -305,16 +222,16 @@ public final class Container implements CommitSource {
                 throw EngineException.conflict("cannot remove container \"/" + record.getName()
                         + "\": container was restarted during removal");
             }
-            cancelRestart();
+            restarts.cancel();
             try {
                 updateState(state -> state.setStatus(ContainerStatus.REMOVING).setSupposedToRun(false));
                 pendingCleanups.retry();
                 leaveNetworks();
                 context.mounts().release(record, volumes);
-                // The log first: it may be what has filled the disk, and containerd needs room.
+                // Delete the log first: it may have filled the disk, and containerd needs free space.
                 log.close();
                 context.records().deleteAllButRecord(id());
-                deleteFromContainerd();
+                storage.delete();
                 context.records().delete(id());
             } catch (IOException | RuntimeException e) {
                 updateState(state -> state.setStatus(ContainerStatus.DEAD).setError(String.valueOf(e.getMessage())));
@@ -329,10 +246,7 @@ public final class Container implements CommitSource {
 
     // ---- start
 
-    /**
-     * Starts the container for its user. One that was to be removed after its end is also removed when it cannot be
-     * started.
-     */
+    /** Starts the container at a user's request. With AutoRemove, it is removed if the start fails. */
     public void start() {
         EngineException failure = null;
         lock.lock();
@@ -344,15 +258,15 @@ public final class Container implements CommitSource {
                     throw EngineException.conflict("container is marked for removal and cannot be started");
                 default -> {
                     rejectIfShuttingDown();
-                    cancelRestart();
-                    restartDelay = RESTART_DELAY_MIN;
+                    restarts.cancel();
+                    restarts.resetDelay();
                     record = record.toBuilder()
                             .setState(record.getState().toBuilder()
                                     .setStoppedByUser(false)
                                     .setRestartCount(0))
                             .build();
                     try {
-                        // Writes the record before anything else.
+                        // Its first step persists the record.
                         launch();
                     } catch (EngineException e) {
                         failure = e;
@@ -384,18 +298,11 @@ public final class Container implements CommitSource {
         }
     }
 
-    private void cancelRestart() {
-        if (restart != null) {
-            restart.cancel(false);
-            restart = null;
-        }
-    }
-
-    /** Makes a run. Called under the lock; when it fails nothing is left of it but the reason. */
+    /** Starts a run. Called under the lock. A failure releases everything and records the error. */
     private void launch() {
-        ContainerStatus before = status() == ContainerStatus.RESTARTING ? ContainerStatus.EXITED : status();
+        ContainerStatus statusOnFailure = status() == ContainerStatus.RESTARTING ? ContainerStatus.EXITED : status();
         updateState(state -> state.setSupposedToRun(true).clearStoppedAtShutdown());
-        Run newRun = null;
+        ContainerRun newRun = null;
         pendingCleanups.retry();
         pendingCleanups.clear();
         try {
@@ -408,35 +315,14 @@ public final class Container implements CommitSource {
                     .clearLinkEnvironment()
                     .addAllLinkEnvironment(network.environment())
                     .build();
-            List<OciMount> mounts = new ArrayList<>(SharedMemory.activate(sharedMemory(), record));
-            mounts.addAll(context.mounts().activate(record));
-            // After what the user mounts, which may be all of /etc; but a hosts of the user's own stays.
-            network.files().stream()
-                    // To a build it is a file like any other.
-                    .filter(file -> !isBuildStep() || !file.destination().equals("/etc/hostname"))
-                    .filter(file ->
-                            mounts.stream().noneMatch(each -> each.destination().equals(file.destination())))
-                    .toList()
-                    .forEach(mounts::add);
-            List<Mount> rootfs = context.layers().verifiedMounts(id());
-            RuntimeEnvironment surroundings =
-                    runtimeEnvironment(record.getConfig().getUser(), network.namespace(), mounts, rootfs);
-            AppArmor.OF_HOST.require(SecurityOptions.of(record.getHostConfig()).apparmor());
-            updateSpecification(surroundings);
-            Streams streams = openStreams();
-            newRun = openRun(streams);
-            for (Attachment attachment : waiting) {
-                attachment.join(newRun);
-            }
-            waiting.clear();
+            RunLauncher.Prepared prepared = launcher.prepare(record, network);
+            newRun = ContainerRun.create(context, tasks, record, log);
+            clients.joinAll(newRun);
             log.containerStarted(record);
-            int pid = tasks.create(id(), rootfs, streams, taskOptions(surroundings));
-            newRun.process = ProcessDescriptor.of(pid, id());
-            openInput(newRun, streams, INPUT_TIMEOUT);
-            int started = tasks.start(id(), "");
+            int pid = launcher.start(record, prepared, newRun);
             Instant now = context.clock().instant();
             updateState(state -> state.setStatus(ContainerStatus.RUNNING)
-                    .setPid(started == 0 ? pid : started)
+                    .setPid(pid)
                     .setExitCode(0)
                     .setError("")
                     .setOomKilled(false)
@@ -450,17 +336,15 @@ public final class Container implements CommitSource {
                 health.start();
             }
         } catch (IOException | RuntimeException e) {
-            EngineException failure = startFailure(e);
-            int code = startFailureCode(failure.text());
+            EngineException failure = StartFailures.toEngineException(e);
+            int code = StartFailures.exitCode(failure.text());
             if (newRun != null) {
-                closeRun(newRun);
+                newRun.close();
             }
-            cleanUpFailedStart();
-            context.mounts().deactivate(record);
-            SharedMemory.deactivate(sharedMemory(), record);
+            launcher.cleanUpFailedStart(record);
             leaveNetworks();
             log.containerStopped();
-            updateState(state -> state.setStatus(before)
+            updateState(state -> state.setStatus(statusOnFailure)
                     .setSupposedToRun(false)
                     .setPid(0)
                     .setExitCode(code)
@@ -470,219 +354,12 @@ public final class Container implements CommitSource {
         emitEvent("start", Map.of());
     }
 
-    /**
-     * Kills and deletes the task of a failed start. A failure here is logged and does not stop the remaining cleanup.
-     */
-    private void cleanUpFailedStart() {
-        try {
-            tasks.kill(id(), "", SignalNames.KILL, true);
-            tasks.delete(id());
-        } catch (EngineException e) {
-            LOG.warn("container {}: failed to clean up after a failed start: {}", record.getName(), e.getMessage());
-        }
-        try {
-            OrphanedHooks.kill(id());
-        } catch (IOException e) {
-            LOG.warn("container {}: failed to kill orphaned runtime hooks: {}", record.getName(), e.getMessage());
-        }
-    }
+    // ---- exit
 
-    private static EngineException startFailure(Exception e) {
-        if (!(e instanceof EngineException failure)) {
-            return EngineException.internal("failed to start container: " + e.getMessage(), e);
-        }
-        return startFailureCode(failure.text()) == START_FAILED_CODE
-                ? failure
-                : new EngineException(EngineException.Kind.INVALID, failure.text(), failure);
-    }
-
-    /** Returns the exit code that tells a shell why a program did not start. */
-    private static int startFailureCode(String text) {
-        if (isCommandNotFound(text)) {
-            return NOT_FOUND_CODE;
-        }
-        String lower = text.toLowerCase(Locale.ROOT);
-        return lower.contains("permission denied")
-                        || lower.contains("is a directory")
-                        || lower.contains("not a directory")
-                ? NOT_EXECUTABLE_CODE
-                : START_FAILED_CODE;
-    }
-
-    /** Returns whether a runtime, runc or crun, did not find what it was to start. */
-    static boolean isCommandNotFound(String failure) {
-        String lower = failure.toLowerCase(Locale.ROOT);
-        return lower.contains("not found in $path") || lower.contains("no such file or directory");
-    }
-
-    private RuntimeEnvironment runtimeEnvironment(
-            String user, String networkNamespace, List<OciMount> mounts, List<Mount> rootfs) {
-        HostConfig host = record.getHostConfig();
-        ContainerUser found = ContainerUser.find(user, host.getGroupAddList(), new LayeredFileReader(rootfs));
-        return new RuntimeEnvironment(
-                id(),
-                found.uid(),
-                found.gid(),
-                found.groups(),
-                networkNamespace,
-                cgroupPath(),
-                context.host().unifiedCgroups(),
-                mounts,
-                context.host().capabilities(),
-                joinedNamespaces(host),
-                Devices.of(host),
-                host.getInit() ? context.host().requireInit() : "");
-    }
-
-    private String cgroupPath() {
-        String parent = record.getHostConfig().getResources().getCgroupParent();
-        String group = (parent.isEmpty() ? context.cgroupParent() : parent) + "/" + id();
-        return group.startsWith("/") ? group : "/" + group;
-    }
-
-    /** Returns the namespaces of other containers that this one joins. */
-    private Map<String, String> joinedNamespaces(HostConfig host) {
-        Map<String, String> joined = new HashMap<>();
-        Map.of("pid", host.getPidMode(), "ipc", host.getIpcMode()).forEach((kind, mode) -> {
-            if (mode.startsWith(HostConfigValidator.CONTAINER_MODE_PREFIX)) {
-                String other = mode.substring(HostConfigValidator.CONTAINER_MODE_PREFIX.length());
-                joined.put(kind, "/proc/" + pidOf(other, kind) + "/ns/" + kind);
-            }
-        });
-        return joined;
-    }
-
-    private int pidOf(String other, String kind) {
-        return tasks.get(other, "")
-                .filter(process -> process.getStatus() == io.skep.containerd.tasktypes.Status.RUNNING)
-                .orElseThrow(() -> EngineException.conflict(
-                        "cannot join " + kind + " namespace of a non running container: " + other))
-                .getPid();
-    }
-
-    /** Returns the configuration with what processes are told of linked containers. */
-    private Config processConfig() {
-        Config config = record.getConfig();
-        return config.toBuilder()
-                .clearEnv()
-                .addAllEnv(record.getLinkEnvironmentList())
-                .addAllEnv(config.getEnvList())
-                .build();
-    }
-
-    private @Nullable Any taskOptions(RuntimeEnvironment surroundings) throws IOException {
-        SecretVariables told = secrets;
-        return told == null
-                ? null
-                : told.prepare(processConfig(), record.getHostConfig(), surroundings, context.runtimes());
-    }
-
-    private void updateSpecification(RuntimeEnvironment surroundings) {
-        context.containerd()
-                .containers()
-                .update(UpdateContainerRequest.newBuilder()
-                        .setContainer(io.skep.containerd.containers.Container.newBuilder()
-                                .setId(id())
-                                .setSpec(OciSpecification.of(processConfig(), withSupportedLimits(), surroundings)))
-                        .setUpdateMask(FieldMask.newBuilder().addPaths("spec"))
-                        .build());
-    }
-
-    /** The host may have booted with fewer cgroup controllers since the creation. The record keeps the limits. */
-    private HostConfig withSupportedLimits() {
-        HostConfig host = record.getHostConfig();
-        List<String> discarded = new ArrayList<>();
-        Resources supported = context.host().controllers().supportedLimits(host.getResources(), discarded::add);
-        if (!supported.equals(host.getResources())) {
-            LOG.warn(
-                    "container {} starts without some of its limits: {}",
-                    record.getName(),
-                    String.join(" ", discarded));
-        }
-        return host.toBuilder().setResources(supported).build();
-    }
-
-    // ---- pipes
-
-    private Path sharedMemory() {
-        return context.pipeDirectory().resolveSibling("shm");
-    }
-
-    private Path pipeDirectory() {
-        return context.pipeDirectory().resolve(id());
-    }
-
-    private Streams openStreams() throws IOException {
-        Config config = record.getConfig();
-        Path folder = pipeDirectory();
-        AtomicFiles.deleteTree(folder);
-        Files.createDirectories(folder);
-        Streams streams = Streams.of(folder, config.getOpenStdin(), config.getTty());
-        for (String pipe : List.of(streams.stdin(), streams.stdout(), streams.stderr())) {
-            if (!pipe.isEmpty()) {
-                LinuxFiles.makeFifo(Path.of(pipe));
-            }
-        }
-        return streams;
-    }
-
-    private Run openRun(Streams streams) throws IOException {
-        Run newRun = new Run(new ProcessOutput(record.getName(), log, streams.terminal() ? 1 : 2, context.clock()));
-        try {
-            newRun.pipes.add(
-                    context.pipes().read(Path.of(streams.stdout()), newRun.output.sink(OutputStreamKind.STDOUT)));
-            if (!streams.terminal()) {
-                newRun.pipes.add(
-                        context.pipes().read(Path.of(streams.stderr()), newRun.output.sink(OutputStreamKind.STDERR)));
-            }
-        } catch (IOException e) {
-            closeRun(newRun);
-            throw e;
-        }
-        return newRun;
-    }
-
-    /** Opens the input once the shim reads it: before that nobody is at the other end. */
-    private void openInput(Run newRun, Streams streams, Duration gracePeriod) throws IOException {
-        if (streams.stdin().isEmpty()) {
-            newRun.input.complete(null);
-            return;
-        }
-        try {
-            newRun.input.complete(context.pipes().write(Path.of(streams.stdin()), gracePeriod));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("the engine is stopping", e);
-        }
-    }
-
-    /** Closes the pidfd and the pipes of a run. */
-    private void closeRun(Run newRun) {
-        try {
-            if (newRun.process != null) {
-                newRun.process.close();
-                newRun.process = null;
-            }
-            for (AutoCloseable pipe : newRun.pipes) {
-                pipe.close();
-            }
-            newRun.input.complete(null);
-            Pipes.PipeWriter input = newRun.input.getNow(null);
-            if (input != null) {
-                input.close();
-            }
-            AtomicFiles.deleteTree(pipeDirectory());
-        } catch (Exception e) {
-            LOG.warn("container {}: failed to close pipes: {}", record.getName(), e.getMessage());
-        }
-    }
-
-    // ---- end
-
-    private void watchExit(Run ending) {
+    private void watchExit(ContainerRun exiting) {
         context.executor().execute(() -> {
             try {
-                handleExit(ending, tasks.await(id(), ""));
+                handleExit(exiting, exiting.awaitProcessExit());
             } catch (InterruptedException e) {
                 LOG.debug("container {}: exit handling deferred to the next engine start", record.getName());
             } catch (RuntimeException e) {
@@ -691,38 +368,28 @@ public final class Container implements CommitSource {
         });
     }
 
-    /** Records how a run ended, whatever goes wrong with what it leaves, and does what follows from it. */
-    private void handleExit(Run ending, Exit exit) throws InterruptedException {
-        try {
-            // A process that outlives the first one may hold the pipes open: it is killed with the task.
-            ending.output.drained().get(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException e) {
-            LOG.debug("container {}: a process still holds its output open", record.getName());
-        } catch (ExecutionException e) {
-            LOG.warn(
-                    "container {}: failed to drain output, the last lines may be lost: {}",
-                    record.getName(),
-                    e.getMessage());
-        }
-        boolean again;
+    /** Records the exit of a run even if its cleanup fails, then restarts or removes the container. */
+    private void handleExit(ContainerRun exiting, Exit exit) {
+        boolean restarting;
         boolean remove;
         boolean outOfMemory;
         CompletableFuture<Integer> awaited;
         lock.lock();
         try {
-            if (run != ending) {
+            if (run != exiting) {
                 return;
             }
-            // Asked before the runtime takes the control group away.
-            outOfMemory = ContainerStatsCollector.wasOomKilled(cgroupPath());
-            Instant at = exit.at().equals(Instant.EPOCH) ? context.clock().instant() : exit.at();
-            // Written down before containerd forgets it: an engine that dies in between leaves it to the next one.
+            // Read before the runtime deletes the cgroup.
+            outOfMemory = ContainerStatsCollector.wasOomKilled(launcher.cgroupPath(record));
+            Instant finishedAt =
+                    exit.at().equals(Instant.EPOCH) ? context.clock().instant() : exit.at();
+            // Persisted before the task is deleted, so that the exit status survives a crash in between.
             updateState(state -> state.setExitCode(exit.code())
                     .setOomKilled(outOfMemory)
-                    .setFinishedAt(Times.of(at))
+                    .setFinishedAt(Times.of(finishedAt))
                     .setEndKnown(true));
             cleanUp("containerd task", () -> tasks.delete(id()));
-            closeRun(ending);
+            exiting.close();
             firstExit.complete(exit.code());
             cleanUp("log", log::containerStopped);
             releaseHostResources();
@@ -731,22 +398,21 @@ public final class Container implements CommitSource {
                 health.stop();
                 health = null;
             }
-            Duration lasted = Duration.between(Times.of(record.getState().getStartedAt()), at);
+            Duration uptime = Duration.between(Times.of(record.getState().getStartedAt()), finishedAt);
             // The next engine applies the restart policy to such a container, or removes it.
             boolean atShutdown = record.getState().getStoppedAtShutdown();
-            boolean byPolicy = !atShutdown && mustRestart(exit.code());
-            again = byPolicy || restartedByUser;
-            remove = !again && !atShutdown && record.getHostConfig().getAutoRemove();
-            updateState(state -> state.setStatus(again ? ContainerStatus.RESTARTING : ContainerStatus.EXITED)
-                    .setSupposedToRun(again || atShutdown)
+            boolean byPolicy = !atShutdown && RestartManager.shouldRestart(record, exit.code());
+            restarting = byPolicy || restartedByUser;
+            remove = !restarting && !atShutdown && record.getHostConfig().getAutoRemove();
+            updateState(state -> state.setStatus(restarting ? ContainerStatus.RESTARTING : ContainerStatus.EXITED)
+                    .setSupposedToRun(restarting || atShutdown)
                     .setPid(0)
                     .setRestartCount(state.getRestartCount() + (byPolicy ? 1 : 0)));
             if (byPolicy) {
-                restartDelay = lasted.compareTo(STEADY_RUN) >= 0 ? RESTART_DELAY_MIN : restartDelay;
-                scheduleRestart();
+                restarts.scheduleAfterRun(uptime);
             }
             scheduleCleanupRetry();
-            awaited = nextExit();
+            awaited = takeNextExit();
         } finally {
             lock.unlock();
         }
@@ -756,7 +422,7 @@ public final class Container implements CommitSource {
             }
             emitEvent("die", Map.of("exitCode", Integer.toString(exit.code())));
         } finally {
-            ending.exit.complete(exit);
+            exiting.markExitRecorded();
             awaited.complete(exit.code());
         }
         if (remove) {
@@ -765,20 +431,20 @@ public final class Container implements CommitSource {
     }
 
     /** Returns the future of the exit being handled and replaces it, so that later callers wait for the next exit. */
-    private CompletableFuture<Integer> nextExit() {
+    private CompletableFuture<Integer> takeNextExit() {
         CompletableFuture<Integer> awaited = nextExit;
         nextExit = new CompletableFuture<>();
         return awaited;
     }
 
-    private void cleanUp(String what, PendingCleanups.Step step) {
-        pendingCleanups.runOrDefer(what + " of container " + record.getName(), step);
+    private void cleanUp(String resource, PendingCleanups.Step step) {
+        pendingCleanups.runOrDefer(resource + " of container " + record.getName(), step);
     }
 
     /** Releases the mounts, shared memory and network endpoints of a run. */
     private void releaseHostResources() {
-        cleanUp("mounts", () -> context.mounts().deactivate(record));
-        cleanUp("shared memory", () -> SharedMemory.deactivate(sharedMemory(), record));
+        cleanUp("mounts", () -> launcher.deactivateMounts(record));
+        cleanUp("shared memory", () -> launcher.deactivateSharedMemory(record));
         cleanUp("network endpoints", () -> context.networking().detach(record));
         clearEndpointState();
     }
@@ -803,31 +469,7 @@ public final class Container implements CommitSource {
         }
     }
 
-    private boolean mustRestart(int code) {
-        ContainerState state = record.getState();
-        RestartPolicy policy = record.getHostConfig().getRestartPolicy();
-        if (state.getStoppedByUser()) {
-            return false;
-        }
-        return switch (policy.getName()) {
-            case "always", "unless-stopped" -> true;
-            case "on-failure" ->
-                code != 0
-                        && (policy.getMaximumRetryCount() == 0
-                                || state.getRestartCount() < policy.getMaximumRetryCount());
-            default -> false;
-        };
-    }
-
-    private void scheduleRestart() {
-        Duration pause = restartDelay;
-        restartDelay =
-                pause.multipliedBy(2).compareTo(RESTART_DELAY_MAX) < 0 ? pause.multipliedBy(2) : RESTART_DELAY_MAX;
-        restart = context.timer()
-                .schedule(() -> context.executor().execute(this::restartNow), pause.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    private void restartNow() {
+    private void restartByPolicy() {
         lock.lock();
         try {
             if (status() != ContainerStatus.RESTARTING || context.shuttingDown().get()) {
@@ -837,13 +479,13 @@ public final class Container implements CommitSource {
                 launch();
             } catch (EngineException e) {
                 LOG.warn("container {}: failed to restart: {}", record.getName(), e.text());
-                if (mustRestart(record.getState().getExitCode())) {
+                if (RestartManager.shouldRestart(record, record.getState().getExitCode())) {
                     updateState(state -> state.setStatus(ContainerStatus.RESTARTING)
                             .setSupposedToRun(true)
                             .setRestartCount(state.getRestartCount() + 1));
-                    scheduleRestart();
+                    restarts.scheduleWithBackoff();
                 } else {
-                    nextExit().complete(record.getState().getExitCode());
+                    takeNextExit().complete(record.getState().getExitCode());
                 }
             }
         } finally {
@@ -851,11 +493,11 @@ public final class Container implements CommitSource {
         }
     }
 
-    // ---- what users do with a container that runs
+    // ---- stop, signals, pause and updates
 
-    /** Stops the container as its configuration says, or as the user says. */
+    /** Stops the container. An empty signal and a null timeout default to the container's configuration. */
     public void stop(String signal, @Nullable Duration timeout) throws InterruptedException {
-        if (!isRunning() && status() != ContainerStatus.RESTARTING) {
+        if (!isRunningOrRestarting()) {
             throw EngineException.notModified("container " + id() + " is already stopped");
         }
         String requested = signal.isEmpty() ? record.getConfig().getStopSignal() : signal;
@@ -871,7 +513,7 @@ public final class Container implements CommitSource {
     /** Stops the container with its stop signal, without counting that as a stop by its user. */
     void stopForShutdown(Duration timeout) throws InterruptedException {
         int signal = SignalNames.number(record.getConfig().getStopSignal(), SignalNames.TERM);
-        Run current;
+        ContainerRun current;
         boolean signalled = false;
         lock.lock();
         try {
@@ -879,22 +521,22 @@ public final class Container implements CommitSource {
             if (current == null) {
                 return;
             }
-            // Many programs take a second signal as the order to exit at once.
-            if (!current.stopping && signal(current, signal)) {
+            // Many processes exit immediately on a second signal.
+            if (!current.isStopping() && current.signal(signal)) {
                 signalled = true;
-                current.stopping = true;
+                current.markStopping();
                 updateState(state -> state.setStoppedAtShutdown(true));
                 if (health != null) {
                     health.stop();
                 }
-                thaw();
+                resumeIfPaused();
             }
         } finally {
             lock.unlock();
         }
         if (signalled) {
             awaitStop(current, signal, timeout);
-        } else if (!awaitExit(current, timeout)) {
+        } else if (!current.awaitExitRecorded(timeout)) {
             killAll(current);
             awaitKilled(current);
         }
@@ -907,20 +549,20 @@ public final class Container implements CommitSource {
         }
     }
 
-    /** @param gracePeriod until the container is killed; negative for ever */
+    /** @param gracePeriod time until the container is killed; negative for no limit */
     private void stop(int signal, Duration gracePeriod) throws InterruptedException {
-        Run current;
+        ContainerRun current;
         lock.lock();
         try {
             if (status() == ContainerStatus.REMOVING) {
-                // Saving the record would bring it back.
+                // Saving the record would recreate it.
                 return;
             }
             updateState(state -> state.setStoppedByUser(true));
             if (status() == ContainerStatus.RESTARTING) {
-                cancelRestart();
+                restarts.cancel();
                 updateState(state -> state.setStatus(ContainerStatus.EXITED).setSupposedToRun(false));
-                nextExit().complete(record.getState().getExitCode());
+                takeNextExit().complete(record.getState().getExitCode());
                 return;
             }
             current = run;
@@ -928,10 +570,10 @@ public final class Container implements CommitSource {
                 return;
             }
             if (!record.getState().getStoppedAtShutdown()) {
-                signal(current, signal);
+                current.signal(signal);
             }
-            current.stopping = true;
-            thaw();
+            current.markStopping();
+            resumeIfPaused();
         } finally {
             lock.unlock();
         }
@@ -939,9 +581,9 @@ public final class Container implements CommitSource {
     }
 
     /** Waits for a run that was sent its stop signal, and kills it after the timeout. */
-    private void awaitStop(Run current, int signal, Duration gracePeriod) throws InterruptedException {
+    private void awaitStop(ContainerRun current, int signal, Duration gracePeriod) throws InterruptedException {
         emitEvent("kill", Map.of("signal", Integer.toString(signal)));
-        if (signal == SignalNames.KILL || !awaitExit(current, gracePeriod)) {
+        if (signal == SignalNames.KILL || !current.awaitExitRecorded(gracePeriod)) {
             killAll(current);
             if (signal != SignalNames.KILL) {
                 emitEvent("kill", Map.of("signal", Integer.toString(SignalNames.KILL)));
@@ -951,8 +593,8 @@ public final class Container implements CommitSource {
         emitEvent("stop", Map.of());
     }
 
-    private void awaitKilled(Run ending) throws InterruptedException {
-        if (!awaitExit(ending, KILL_TIMEOUT)) {
+    private void awaitKilled(ContainerRun exiting) throws InterruptedException {
+        if (!exiting.awaitExitRecorded(KILL_TIMEOUT)) {
             throw new EngineException(
                     EngineException.Kind.INTERNAL,
                     "container " + id() + " did not exit within " + KILL_TIMEOUT.toSeconds()
@@ -960,63 +602,22 @@ public final class Container implements CommitSource {
         }
     }
 
-    /** Kills every process of a run; under the lock, so that its end is not dealt with at the same time. */
-    private void killAll(Run ending) {
+    /** Kills every process of a run. Takes the lock, so that the run's exit is not handled concurrently. */
+    private void killAll(ContainerRun exiting) {
         lock.lock();
         try {
-            if (run != ending) {
-                return;
-            }
-            String pids = record.getHostConfig().getPidMode();
-            if (pids.equals("host") || pids.startsWith(HostConfigValidator.CONTAINER_MODE_PREFIX)) {
-                tasks.kill(id(), "", SignalNames.KILL, true);
-            } else {
-                // The first process of a pid namespace takes all others along.
-                signal(ending, SignalNames.KILL);
+            if (run == exiting) {
+                exiting.killAll();
             }
         } finally {
             lock.unlock();
         }
     }
 
-    /**
-     * Sends a signal to the first process. Called under the lock.
-     *
-     * @return false when it is over
-     */
-    private boolean signal(Run to, int signal) {
-        if (to.process != null) {
-            try {
-                return to.process.signal(signal);
-            } catch (IOException e) {
-                LOG.debug(
-                        "container {}: failed to signal by pidfd, using the runtime: {}",
-                        record.getName(),
-                        e.getMessage());
-            }
-        }
-        return tasks.kill(id(), "", signal, false);
-    }
-
-    private static boolean awaitExit(Run ending, Duration timeout) throws InterruptedException {
-        try {
-            if (timeout.isNegative()) {
-                ending.exit.get();
-            } else {
-                ending.exit.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-            }
-            return true;
-        } catch (TimeoutException e) {
-            return false;
-        } catch (ExecutionException e) {
-            throw new IllegalStateException(e);
-        }
-    }
-
-    /** Stops the container, if it runs, and starts it. */
+    /** Stops the container if it is running, and starts it. */
     public void restart(String signal, @Nullable Duration timeout) throws InterruptedException {
         rejectIfShuttingDown();
-        if (isRunning() || status() == ContainerStatus.RESTARTING) {
+        if (isRunningOrRestarting()) {
             setRestartedByUser(true);
             try {
                 stop(signal, timeout);
@@ -1040,7 +641,7 @@ public final class Container implements CommitSource {
     /** Sends a signal. For SIGKILL, waits until the container has exited. */
     public void kill(String signal) throws InterruptedException {
         int number = SignalNames.number(signal, SignalNames.KILL);
-        Run current;
+        ContainerRun current;
         lock.lock();
         try {
             requireRunning();
@@ -1048,11 +649,11 @@ public final class Container implements CommitSource {
                 updateState(state -> state.setStoppedByUser(true));
             }
             current = run;
-            if (current == null || (!signal(current, number) && number != SignalNames.KILL)) {
+            if (current == null || (!current.signal(number) && number != SignalNames.KILL)) {
                 throw notRunningFailure();
             }
             if (number == SignalNames.KILL) {
-                thaw();
+                resumeIfPaused();
             }
         } finally {
             lock.unlock();
@@ -1063,14 +664,16 @@ public final class Container implements CommitSource {
         }
     }
 
-    /** As Docker has it, any signal stops a container that names none of its own: no restart follows. */
+    /** As in Docker, any signal counts as a stop if the container has no stop signal: no restart follows. */
     private boolean isStopSignal(int signal) {
-        String own = record.getConfig().getStopSignal();
-        return signal == SignalNames.KILL || own.isEmpty() || signal == SignalNames.number(own, SignalNames.TERM);
+        String stopSignal = record.getConfig().getStopSignal();
+        return signal == SignalNames.KILL
+                || stopSignal.isEmpty()
+                || signal == SignalNames.number(stopSignal, SignalNames.TERM);
     }
 
-    /** Lets a paused container take the signal it was sent; the runtime may have done so itself. */
-    private void thaw() {
+    /** Resumes a paused container so that it receives its signal. The runtime may already have done so. */
+    private void resumeIfPaused() {
         if (status() != ContainerStatus.PAUSED) {
             return;
         }
@@ -1083,10 +686,10 @@ public final class Container implements CommitSource {
         }
     }
 
-    /** Returns whether the first process is over, of which the record may not tell yet. */
+    /** Returns whether the init process has exited, which the record may not show yet. */
     private boolean hasExited() {
         return tasks.get(id(), "")
-                .filter(process -> process.getStatus() != io.skep.containerd.tasktypes.Status.STOPPED)
+                .filter(process -> process.getStatus() != Status.STOPPED)
                 .isEmpty();
     }
 
@@ -1123,7 +726,7 @@ public final class Container implements CommitSource {
         lock.lock();
         try {
             if (status() != ContainerStatus.PAUSED) {
-                // No conflict to Docker, and its clients go by that.
+                // Docker responds with 500 rather than 409, and its clients rely on that.
                 throw new EngineException(EngineException.Kind.INTERNAL, "Container " + id() + " is not paused");
             }
             tasks.resume(id());
@@ -1135,8 +738,8 @@ public final class Container implements CommitSource {
     }
 
     @Override
-    public PauseHandle pauseForCommit(boolean wanted) {
-        if (!wanted || status() != ContainerStatus.RUNNING) {
+    public PauseHandle pauseForCommit(boolean requested) {
+        if (!requested || status() != ContainerStatus.RUNNING) {
             return () -> {};
         }
         try {
@@ -1157,19 +760,19 @@ public final class Container implements CommitSource {
     }
 
     void rename(String name) {
-        String before;
+        String oldName;
         lock.lock();
         try {
-            before = record.getName();
+            oldName = record.getName();
             save(record.toBuilder().setName(name).build());
             context.networking().renamed(record);
         } finally {
             lock.unlock();
         }
-        emitEvent("rename", Map.of("oldName", "/" + before));
+        emitEvent("rename", Map.of("oldName", "/" + oldName));
     }
 
-    /** Changes what the container may use, at once if it runs. */
+    /** Changes the resource limits, immediately if the container is running, and the restart policy. */
     public void update(Resources requested, @Nullable RestartPolicy policy) {
         Resources resources = context.host().controllers().supportedLimits(requested, discarded -> {});
         HostConfigValidator.check(resources, context.host().unifiedCgroups());
@@ -1198,7 +801,7 @@ public final class Container implements CommitSource {
     }
 
     /**
-     * Returns what completes with the exit code when the condition holds.
+     * Returns a future that completes with the exit code when the condition holds.
      *
      * @param condition not-running, next-exit or removed
      */
@@ -1207,8 +810,8 @@ public final class Container implements CommitSource {
         try {
             return switch (condition) {
                 case "", "not-running" ->
-                    // With a restart policy, too, each end is one.
-                    isRunning() || status() == ContainerStatus.RESTARTING
+                    // Every exit counts, even if a restart follows.
+                    isRunningOrRestarting()
                             ? nextExit
                             : CompletableFuture.completedFuture(
                                     record.getState().getExitCode());
@@ -1229,118 +832,22 @@ public final class Container implements CommitSource {
      */
     public record Size(long writableBytes, long totalBytes) {}
 
-    /** Returns the folders that its files are in, under Docker's names; none when the snapshotter makes no overlay. */
+    /** Returns the overlay directories under Docker's names; empty if the snapshotter is not overlayfs. */
     public Map<String, String> layerDirectories() {
-        Map<String, String> folders = new TreeMap<>();
-        try {
-            for (Mount mount : context.layers().mounts(id())) {
-                for (String option : mount.getOptionsList()) {
-                    int equals = option.indexOf('=');
-                    String name = LAYER_DIRECTORIES.get(equals < 0 ? option : option.substring(0, equals));
-                    if (name != null) {
-                        folders.put(name, option.substring(equals + 1));
-                    }
-                }
-            }
-        } catch (EngineException e) {
-            LOG.debug("container {}: failed to read layer directories: {}", id(), e.text());
-        }
-        int pid = record.getState().getPid();
-        if (!folders.isEmpty() && pid != 0) {
-            folders.put("MergedDir", "/proc/" + pid + "/root");
-        }
-        return folders;
+        return storage.layerDirectories(record.getState().getPid());
     }
 
-    /** Returns how much the container takes on the disk; it is counted anew each time. */
+    /** Measures the container's disk usage; the result is not cached. */
     public Size size() {
-        long own = context.layers().usageBytes(id());
-        long all = own;
-        String below = context.layers().parent(id());
-        while (!below.isEmpty()) {
-            all += context.layers().usageBytes(below);
-            below = context.layers().parent(below);
-        }
-        return new Size(own, all);
+        long writableBytes = storage.writableBytes();
+        return new Size(writableBytes, writableBytes + storage.imageBytes());
     }
 
     // ---- attached clients
 
-    /** A client attached to the streams of the current run or, if there is none, of the next run. */
-    public final class Attachment implements AutoCloseable {
-        private final ProcessOutput.Listener listener;
-        private final CompletableFuture<@Nullable Run> joined = new CompletableFuture<>();
-        private @Nullable AutoCloseable listening;
-        private boolean closed;
-
-        private Attachment(ProcessOutput.Listener listener) {
-            this.listener = listener;
-        }
-
-        private synchronized void join(Run next) {
-            if (!closed) {
-                listening = next.output.listen(listener);
-                joined.complete(next);
-            }
-        }
-
-        /**
-         * Feeds the container; waits until it runs.
-         *
-         * @return false when it does not read any more
-         */
-        public boolean writeInput(byte[] bytes, int offset, int length) throws IOException, InterruptedException {
-            Pipes.PipeWriter input = input();
-            return input != null && input.write(bytes, offset, length);
-        }
-
-        private Pipes.@Nullable PipeWriter input() throws InterruptedException {
-            try {
-                Run fed = joined.get();
-                return fed == null ? null : fed.input.get();
-            } catch (ExecutionException e) {
-                throw new IllegalStateException(e);
-            }
-        }
-
-        /** Signals EOF from the client. With StdinOnce, this closes the container's stdin. */
-        public void closeInput() throws InterruptedException {
-            Pipes.PipeWriter input = record.getConfig().getStdinOnce() ? input() : null;
-            if (input != null) {
-                input.close();
-                tasks.closeInput(id(), "");
-            }
-        }
-
-        /** The client left by its detach keys. */
-        public void detached() {
-            emitEvent("detach", Map.of());
-        }
-
-        /** Detaches the client and unblocks a write that is waiting for the container to start. */
-        @Override
-        public void close() throws Exception {
-            AutoCloseable open;
-            synchronized (this) {
-                closed = true;
-                open = listening;
-            }
-            lock.lock();
-            try {
-                waiting.remove(this);
-            } finally {
-                lock.unlock();
-            }
-            joined.complete(null);
-            if (open != null) {
-                open.close();
-            }
-        }
-    }
-
     /** Attaches a client to the streams of the current run, or else the next one, until it exits. */
-    public Attachment attach(ProcessOutput.Listener listener) {
-        Attachment attachment = new Attachment(listener);
+    public ContainerAttachment attach(ProcessOutput.Listener listener) {
+        ContainerAttachment attachment;
         lock.lock();
         try {
             switch (status()) {
@@ -1354,12 +861,7 @@ public final class Container implements CommitSource {
                     throw EngineException.conflict("container is marked for removal and cannot be attached to");
                 default -> {}
             }
-            Run current = run;
-            if (current == null) {
-                waiting.add(attachment);
-            } else {
-                attachment.join(current);
-            }
+            attachment = clients.attach(listener, run);
         } finally {
             lock.unlock();
         }
@@ -1369,26 +871,26 @@ public final class Container implements CommitSource {
 
     // ---- files, processes and statistics
 
-    /** Returns the files, to be copied out and in. */
+    /** Returns access to the container's files, as for {@code docker cp}. */
     public ContainerFiles files() {
         return new ContainerFiles(context, this);
     }
 
     /**
-     * Does something with the files; a container that does not run is not started meanwhile.
+     * Runs an action on the root file system. A stopped container cannot start in the meantime.
      *
-     * @param withVolumes whether those of a container that does not run have their volumes in their places
+     * @param withVolumes whether to mount a stopped container's volumes too
      */
-    <T> T withRootFileSystem(boolean readOnly, boolean withVolumes, ContainerFiles.RootAction<T> work)
+    <T> T withRootFileSystem(boolean readOnly, boolean withVolumes, ContainerFiles.RootAction<T> action)
             throws IOException {
         while (true) {
-            Run current;
+            ContainerRun current;
             lock.lock();
             try {
                 if (!isRunning()) {
                     try (MountedRoot mounted = context.mounts()
                             .open(record, context.layers().verifiedMounts(id()), readOnly, withVolumes)) {
-                        return work.apply(mounted.root());
+                        return action.apply(mounted.root());
                     }
                 }
                 current = run;
@@ -1398,14 +900,14 @@ public final class Container implements CommitSource {
             Optional<ConfinedRoot> running = runningRoot();
             if (running.isPresent()) {
                 try (ConfinedRoot root = running.get()) {
-                    return work.apply(root);
+                    return action.apply(root);
                 }
             }
-            awaitRecorded(current);
+            awaitExitForFiles(current);
         }
     }
 
-    /** Returns the files as the first process sees them, or nothing when it is over. */
+    /** Opens the init process's root directory; empty if the process has exited. */
     private Optional<ConfinedRoot> runningRoot() throws IOException {
         ConfinedRoot root;
         try {
@@ -1417,7 +919,7 @@ public final class Container implements CommitSource {
             }
             throw e;
         }
-        // Had it ended before, its pid could have been that of another.
+        // If it exited before the open, its pid may have been reused.
         if (hasExited()) {
             root.close();
             return Optional.empty();
@@ -1425,9 +927,9 @@ public final class Container implements CommitSource {
         return Optional.of(root);
     }
 
-    private void awaitRecorded(@Nullable Run ending) throws IOException {
+    private void awaitExitForFiles(@Nullable ContainerRun exiting) throws IOException {
         try {
-            if (ending == null || !awaitExit(ending, KILL_TIMEOUT)) {
+            if (exiting == null || !exiting.awaitExitRecorded(KILL_TIMEOUT)) {
                 throw EngineException.conflict("container " + id() + " is exiting");
             }
         } catch (InterruptedException e) {
@@ -1437,7 +939,7 @@ public final class Container implements CommitSource {
     }
 
     /**
-     * Returns the processes.
+     * Lists the container's processes ({@code docker top}).
      *
      * @param arguments of ps; empty for {@code -ef}
      */
@@ -1455,12 +957,12 @@ public final class Container implements CommitSource {
     }
 
     /**
-     * Returns what the container uses now; one that does not run uses nothing.
+     * Samples the resource usage, which is zero for a stopped container.
      *
-     * @param before the last sample, or null
+     * @param previous the last sample, or null
      */
-    public ContainerStats statistics(@Nullable ContainerStats before) {
-        return ContainerStatsCollector.sample(record, before, context.clock().instant());
+    public ContainerStats statistics(@Nullable ContainerStats previous) {
+        return ContainerStatsCollector.sample(record, previous, context.clock().instant());
     }
 
     // ---- exec
@@ -1480,16 +982,16 @@ public final class Container implements CommitSource {
 
     /** Records a probe result, and persists it if the health status changed. */
     void updateHealth(UnaryOperator<HealthRecord> change) {
-        String now;
+        String newStatus;
         lock.lock();
         try {
             HealthRecord before = record.getState().getHealth();
             HealthRecord after = change.apply(before);
-            now = before.getStatus().equals(after.getStatus()) ? "" : after.getStatus();
+            newStatus = before.getStatus().equals(after.getStatus()) ? "" : after.getStatus();
             ContainerRecord changed = record.toBuilder()
                     .setState(record.getState().toBuilder().setHealth(after))
                     .build();
-            if (now.isEmpty()) {
+            if (newStatus.isEmpty()) {
                 record = changed;
             } else {
                 save(changed);
@@ -1497,32 +999,19 @@ public final class Container implements CommitSource {
         } finally {
             lock.unlock();
         }
-        if (!now.isEmpty()) {
-            emitEvent("health_status: " + now, Map.of());
+        if (!newStatus.isEmpty()) {
+            emitEvent("health_status: " + newStatus, Map.of());
         }
     }
 
     /** Returns the OCI process spec for an exec process. */
     Any execProcessSpec(ExecConfig requested) {
-        Config.Builder config = processConfig().toBuilder()
-                .clearEntrypoint()
-                .clearCmd()
-                .addAllCmd(requested.getCmdList())
-                .setTty(requested.getTty())
-                .addAllEnv(requested.getEnvList());
-        if (!requested.getWorkingDir().isEmpty()) {
-            config.setWorkingDir(requested.getWorkingDir());
-        }
-        String user = requested.getUser().isEmpty() ? record.getConfig().getUser() : requested.getUser();
-        RuntimeEnvironment surroundings =
-                runtimeEnvironment(user, "", List.of(), context.layers().mounts(id()));
-        return OciSpecification.process(
-                config.build(), record.getHostConfig(), surroundings, requested.getPrivileged());
+        return launcher.execProcessSpec(record, requested);
     }
 
-    // ---- after a restart of the engine
+    // ---- recovery after an engine restart
 
-    /** Finds out what became of a container that was supposed to run, and goes on with it. */
+    /** Reconciles the stored record with containerd: adopts the container's task, or handles its absence. */
     void recover() {
         lock.lock();
         try {
@@ -1530,12 +1019,12 @@ public final class Container implements CommitSource {
                 updateState(state -> state.setStatus(ContainerStatus.DEAD));
             }
             if (!record.getState().getSupposedToRun()) {
-                recoverExited();
+                apply(ContainerRecovery.whenStopped(record));
                 return;
             }
-            Optional<Process> known = tasks.get(id(), "");
-            if (known.isPresent()) {
-                adopt(known.get().getStatus() == io.skep.containerd.tasktypes.Status.STOPPED);
+            Optional<Process> task = tasks.get(id(), "");
+            if (task.isPresent()) {
+                adopt(task.get().getStatus() == Status.STOPPED);
                 return;
             }
         } catch (IOException | RuntimeException e) {
@@ -1547,27 +1036,11 @@ public final class Container implements CommitSource {
         handleLostTask();
     }
 
-    /** @param ended whether it ended while no engine was there */
-    private void adopt(boolean ended) throws IOException {
-        Config config = record.getConfig();
-        Streams streams = Streams.of(pipeDirectory(), config.getOpenStdin(), config.getTty());
-        Run newRun = openRun(streams);
-        if (ended) {
-            // A FIFO opened after its last writer closed it reports no EOF until another writer closes it.
-            for (String pipe : List.of(streams.stdout(), streams.stderr())) {
-                if (!pipe.isEmpty()) {
-                    Files.newOutputStream(Path.of(pipe), StandardOpenOption.WRITE)
-                            .close();
-                }
-            }
-        }
+    /** @param exited whether the process exited while no engine was running */
+    private void adopt(boolean exited) throws IOException {
+        ContainerRun newRun = ContainerRun.adopt(context, tasks, record, log, exited);
         log.containerStarted(record);
-        try {
-            openInput(newRun, streams, Duration.ZERO);
-        } catch (LinuxException e) {
-            newRun.input.complete(null);
-            LOG.debug("container {}: stdin is closed", record.getName());
-        }
+        newRun.reopenInput();
         if (!isRunning()) {
             updateState(state -> state.setStatus(ContainerStatus.RUNNING));
         }
@@ -1581,57 +1054,32 @@ public final class Container implements CommitSource {
         Exec.adopt(context, id());
     }
 
-    /**
-     * Nothing runs any more: the engine died while it dealt with the end, which is written down then, or the machine
-     * was off, or somebody ended the container behind the engine's back.
-     */
     private void handleLostTask() {
         lock.lock();
         try {
             releaseHostResources();
-            ContainerState before = record.getState();
-            boolean known = before.getEndKnown();
-            int code = known ? before.getExitCode() : UNKNOWN_CODE;
-            Instant at =
-                    known ? Times.of(before.getFinishedAt()) : context.clock().instant();
-            updateState(state -> state.setStatus(ContainerStatus.EXITED)
-                    .setSupposedToRun(false)
-                    .setPid(0)
-                    .setExitCode(code)
-                    .setFinishedAt(Times.of(at)));
+            save(record.toBuilder()
+                    .setState(ContainerRecovery.stateAfterLostTask(
+                            record.getState(), context.clock().instant()))
+                    .build());
             scheduleCleanupRetry();
-            // To on-failure, a run that the shutdown cut short has failed, even with exit code 0.
-            if (mustRestart(before.getStoppedAtShutdown() ? UNKNOWN_CODE : code)) {
-                restartImmediately();
-            } else {
-                recoverExited();
-            }
+            apply(ContainerRecovery.afterLostTask(record));
         } finally {
             lock.unlock();
         }
     }
 
-    /**
-     * A container that does not run when the engine starts: one that is always to run does so again, also when a user
-     * had stopped it, and one that is to be removed after its end is.
-     */
-    private void recoverExited() {
-        HostConfig host = record.getHostConfig();
-        if (host.getRestartPolicy().getName().equals("always")
-                && status() == ContainerStatus.EXITED
-                && record.getState().hasStartedAt()) {
-            restartImmediately();
-        } else if (host.getAutoRemove()) {
-            context.executor().execute(this::autoRemove);
+    private void apply(ContainerRecovery.Action action) {
+        switch (action) {
+            case NONE -> {}
+            case RESTART -> {
+                updateState(state -> state.setStatus(ContainerStatus.RESTARTING)
+                        .setSupposedToRun(true)
+                        .setStoppedByUser(false));
+                restarts.scheduleImmediately();
+            }
+            case REMOVE -> context.executor().execute(this::autoRemove);
         }
-    }
-
-    private void restartImmediately() {
-        updateState(state -> state.setStatus(ContainerStatus.RESTARTING)
-                .setSupposedToRun(true)
-                .setStoppedByUser(false));
-        restart =
-                context.timer().schedule(() -> context.executor().execute(this::restartNow), 0, TimeUnit.MILLISECONDS);
     }
 
     // ---- networks
@@ -1643,21 +1091,21 @@ public final class Container implements CommitSource {
     }
 
     private void clearEndpointState() {
-        ContainerRecord.Builder left = record.toBuilder().clearPorts().clearSandboxKey();
+        ContainerRecord.Builder cleared = record.toBuilder().clearPorts().clearSandboxKey();
         record.getEndpointsMap()
                 .forEach((network, settings) ->
-                        left.putEndpoints(network, context.networking().requestedSettings(settings)));
-        record = left.build();
+                        cleared.putEndpoints(network, context.networking().requestedSettings(settings)));
+        record = cleared.build();
     }
 
-    /** Puts the container in one more network, at once if it runs. */
+    /** Connects the container to a network, immediately if it is running. */
     public void connect(String network, EndpointSettings requested) {
         lock.lock();
         try {
             rejectIfRemoving();
-            Map.Entry<String, EndpointSettings> place = context.networking().connect(record, network, requested);
+            Map.Entry<String, EndpointSettings> endpoint = context.networking().connect(record, network, requested);
             save(record.toBuilder()
-                    .putEndpoints(place.getKey(), place.getValue())
+                    .putEndpoints(endpoint.getKey(), endpoint.getValue())
                     .clearPorts()
                     .putAllPorts(context.networking().ports(id()))
                     .build());
@@ -1666,7 +1114,7 @@ public final class Container implements CommitSource {
         }
     }
 
-    /** Takes the container out of a network, at once if it runs. */
+    /** Disconnects the container from a network, immediately if it is running. */
     public void disconnect(String network) {
         lock.lock();
         try {
@@ -1686,14 +1134,14 @@ public final class Container implements CommitSource {
         lock.lock();
         try {
             HostConfig host = record.getHostConfig();
-            List<String> left = host.getLinksList().stream()
+            List<String> remaining = host.getLinksList().stream()
                     .filter(link -> !link.endsWith("/" + alias))
                     .toList();
-            if (left.size() == host.getLinksCount()) {
+            if (remaining.size() == host.getLinksCount()) {
                 throw EngineException.notFound("No such container: " + record.getName() + "/" + alias);
             }
             save(record.toBuilder()
-                    .setHostConfig(host.toBuilder().clearLinks().addAllLinks(left))
+                    .setHostConfig(host.toBuilder().clearLinks().addAllLinks(remaining))
                     .build());
             context.networking().unlinked(record);
         } finally {
@@ -1721,26 +1169,26 @@ public final class Container implements CommitSource {
         try {
             context.records().save(changed);
         } catch (IOException e) {
-            // The state in memory stays true; should the engine die now, the next one asks containerd.
+            // The state in memory stays correct; after a crash, the next engine queries containerd.
             LOG.error("container {}: failed to save record: {}", changed.getName(), e.getMessage());
         }
         record = changed;
     }
 
     public boolean isBuildStep() {
-        // Anybody can set the label, but only a step has no image.
+        // Any client can set the label, but only a step has no image.
         return record.getImageId().isEmpty() && record.getConfig().containsLabels(BUILD_LABEL);
     }
 
     @Override
-    public void emitEvent(String action, Map<String, String> more) {
+    public void emitEvent(String action, Map<String, String> extraAttributes) {
         if (isBuildStep()) {
             return;
         }
         Map<String, String> attributes = new HashMap<>(record.getConfig().getLabelsMap());
         attributes.put("image", record.getConfig().getImage());
         attributes.put("name", record.getName());
-        attributes.putAll(more);
+        attributes.putAll(extraAttributes);
         context.events()
                 .accept(new EngineEvent(
                         "container", action, id(), attributes, context.clock().instant()));

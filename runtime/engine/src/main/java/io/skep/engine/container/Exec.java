@@ -168,7 +168,7 @@ public final class Exec {
             tasks.exec(container.id(), id, process, streams);
             pid = tasks.start(container.id(), id);
             if (config.getAttachStdin()) {
-                input = context.pipes().write(Path.of(streams.stdin()), Container.INPUT_TIMEOUT);
+                input = context.pipes().write(Path.of(streams.stdin()), ContainerRun.INPUT_TIMEOUT);
             }
         } catch (IOException | InterruptedException | RuntimeException e) {
             if (e instanceof InterruptedException) {
@@ -177,7 +177,7 @@ public final class Exec {
             EngineException failure = e instanceof EngineException known
                     ? known
                     : EngineException.internal("failed to start exec process: " + e.getMessage(), e);
-            int code = Container.isCommandNotFound(failure.text()) ? NOT_FOUND_CODE : START_FAILED_CODE;
+            int code = StartFailures.isCommandNotFound(failure.text()) ? NOT_FOUND_CODE : START_FAILED_CODE;
             // A process that has begun before its input could be opened must not go on alone.
             if (pid != 0) {
                 tasks.kill(container.id(), id, SignalNames.KILL, false);

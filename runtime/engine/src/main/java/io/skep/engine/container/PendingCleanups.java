@@ -24,30 +24,30 @@ final class PendingCleanups {
         void run() throws IOException;
     }
 
-    private record Cleanup(String what, Step step) {}
+    private record Cleanup(String resource, Step step) {}
 
     private final List<Cleanup> all = new ArrayList<>();
     private Duration delay = DELAY_MIN;
 
-    /** Takes something back, now or later. */
-    void runOrDefer(String what, Step step) {
-        Cleanup left = new Cleanup(what, step);
-        if (!tryRun(left)) {
-            all.add(left);
+    /** Runs a step, and keeps it for a retry if it fails. */
+    void runOrDefer(String resource, Step step) {
+        Cleanup cleanup = new Cleanup(resource, step);
+        if (!tryRun(cleanup)) {
+            all.add(cleanup);
         }
     }
 
-    /** Tries all once more. */
+    /** Retries all pending steps. */
     void retry() {
         all.removeIf(PendingCleanups::tryRun);
     }
 
-    private static boolean tryRun(Cleanup left) {
+    private static boolean tryRun(Cleanup cleanup) {
         try {
-            left.step.run();
+            cleanup.step.run();
             return true;
         } catch (IOException | RuntimeException e) {
-            LOG.warn("failed to clean up {}, will retry: {}", left.what, e.getMessage());
+            LOG.warn("failed to clean up {}, will retry: {}", cleanup.resource, e.getMessage());
             return false;
         }
     }

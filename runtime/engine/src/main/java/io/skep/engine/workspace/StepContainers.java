@@ -3,6 +3,7 @@ package io.skep.engine.workspace;
 import io.skep.common.OutputStreamKind;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.container.Container;
+import io.skep.engine.container.ContainerAttachment;
 import io.skep.engine.container.ContainerContext;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.ProcessOutput;
@@ -85,7 +86,7 @@ final class StepContainers {
             List<String> mountPoints = missing(snapshot, request.getHostConfig());
             CountDownLatch outputClosed = new CountDownLatch(1);
             CompletableFuture<Integer> exit = container.firstExit();
-            try (Container.Attachment _ = container.attach(new ProcessOutput.Listener() {
+            try (ContainerAttachment _ = container.attach(new ProcessOutput.Listener() {
                 @Override
                 public void bytes(OutputStreamKind stream, byte[] bytes, int length)
                         throws IOException, InterruptedException {

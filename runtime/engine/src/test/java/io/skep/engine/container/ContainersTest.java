@@ -186,7 +186,7 @@ final class ContainersTest {
         ByteArrayOutputStream heard = new ByteArrayOutputStream();
         CompletableFuture<Void> ended = new CompletableFuture<>();
         // Clients attach before they start a container, so that they miss nothing.
-        Container.Attachment attachment = container.attach(new ProcessOutput.Listener() {
+        ContainerAttachment attachment = container.attach(new ProcessOutput.Listener() {
             @Override
             public void bytes(OutputStreamKind stream, byte[] bytes, int length) {
                 heard.write(bytes, 0, length);
@@ -213,7 +213,7 @@ final class ContainersTest {
                 .build();
         Container container = engine.containers().create("never", asked, "");
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        Container.Attachment attachment = container.attach(new ProcessOutput.Listener() {
+        ContainerAttachment attachment = container.attach(new ProcessOutput.Listener() {
             @Override
             public void bytes(OutputStreamKind stream, byte[] bytes, int length) {
                 ended.completeExceptionally(new AssertionError("nothing runs"));

@@ -17,6 +17,7 @@ import io.skep.api.json.RecordJson;
 import io.skep.common.EngineException;
 import io.skep.common.OutputStreamKind;
 import io.skep.engine.container.Container;
+import io.skep.engine.container.ContainerAttachment;
 import io.skep.engine.container.Containers;
 import io.skep.engine.log.LogLine;
 import io.skep.engine.log.LogOptions;
@@ -342,7 +343,7 @@ public final class ContainerEndpoints {
                 return;
             }
             StreamFrames.Listener listener = new StreamFrames.Listener(stream, plain, stdout, stderr);
-            try (Container.Attachment attachment = container.attach(listener)) {
+            try (ContainerAttachment attachment = container.attach(listener)) {
                 stream.begin(StreamFrames.contentType(call, terminal));
                 replayLogs(call, container, stream, plain, stdout, stderr);
                 CompletableFuture<Void> gone = new CompletableFuture<>();

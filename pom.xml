@@ -28,9 +28,13 @@
     <module>runtime/image</module>
     <module>runtime/gossip</module>
     <module>runtime/network</module>
+    <module>runtime/engine-log</module>
     <module>runtime/engine</module>
     <module>runtime/builder</module>
     <module>server/task</module>
+    <module>server/config</module>
+    <module>server/registry</module>
+    <module>server/node</module>
     <module>server/api</module>
     <module>server/daemon</module>
     <module>client/dashboard</module>
@@ -177,6 +181,11 @@
       </dependency>
       <dependency>
         <groupId>io.skep</groupId>
+        <artifactId>engine-log</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
         <artifactId>engine</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -188,6 +197,21 @@
       <dependency>
         <groupId>io.skep</groupId>
         <artifactId>builder</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>config</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>registry</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>node</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

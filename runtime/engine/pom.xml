@@ -26,6 +26,10 @@
       <artifactId>network</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>engine-log</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.avaje</groupId>
       <artifactId>avaje-json-core</artifactId>
     </dependency>

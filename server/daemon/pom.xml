@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>daemon</artifactId>
-  <description>The skepd daemon: configuration, wiring, startup and shutdown.</description>
+  <description>The skepd daemon: wiring, startup and shutdown.</description>
 
   <properties>
     <!-- The commit being built; set by the caller if known. -->
@@ -18,6 +18,14 @@
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>config</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>node</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.skep</groupId>
       <artifactId>api</artifactId>
@@ -72,6 +80,21 @@
           <forkCount>2</forkCount>
           <jvm>${skep.test.jvm}</jvm>
         </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The runtime class path of bin/skepd, apart from this module's jar. -->
+            <id>runtime-jars</id>
+            <goals><goal>copy-dependencies</goal></goals>
+            <phase>package</phase>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

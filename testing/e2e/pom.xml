@@ -16,6 +16,11 @@
     <!-- Not used by the code: the daemon that the tests start is built before. -->
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>daemon</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>cli</artifactId>
       <scope>test</scope>
     </dependency>

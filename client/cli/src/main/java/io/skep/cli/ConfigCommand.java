@@ -1,8 +1,8 @@
 package io.skep.cli;
 
-import io.skep.daemon.config.DaemonArguments;
-import io.skep.daemon.config.HostEnvironment;
-import io.skep.daemon.config.LoadedConfiguration;
+import io.skep.config.DaemonArguments;
+import io.skep.config.HostEnvironment;
+import io.skep.config.LoadedConfiguration;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.skep.cli;
 
 import io.skep.certs.CredentialException;
-import io.skep.daemon.config.ConfigurationException;
+import io.skep.config.ConfigurationException;
 import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;

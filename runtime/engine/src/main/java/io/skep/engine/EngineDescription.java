@@ -1,7 +1,7 @@
 package io.skep.engine;
 
+import io.skep.common.RegistrySettings;
 import io.skep.engine.runtime.CgroupControllers;
-import io.skep.image.distribution.RegistrySettings;
 import java.util.List;
 import java.util.Map;
 

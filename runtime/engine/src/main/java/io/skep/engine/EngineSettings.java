@@ -1,7 +1,7 @@
 package io.skep.engine;
 
+import io.skep.common.RegistrySettings;
 import io.skep.engine.record.HostConfig;
-import io.skep.image.distribution.RegistrySettings;
 import io.skep.network.NetworkSettings;
 import java.nio.file.Path;
 import java.util.Map;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.NodeConditions;
+import io.skep.common.RegistrySettings;
 import io.skep.containerd.Tar;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.TestEngine;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.PortBindings;
-import io.skep.image.distribution.RegistrySettings;
 import io.skep.linux.AtomicFiles;
 import io.skep.network.NetworkSettings;
 import java.io.ByteArrayInputStream;

@@ -1,9 +1,9 @@
 package io.skep.image;
 
+import io.skep.common.RegistrySettings;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.Lease;
 import io.skep.image.distribution.RegistryException;
-import io.skep.image.distribution.RegistrySettings;
 import io.skep.image.distribution.Repository;
 import io.skep.image.oci.ContentDescriptor;
 import java.io.EOFException;

@@ -3,13 +3,13 @@ package io.skep.image;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.Digests;
+import io.skep.common.RegistrySettings;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
 import io.skep.containerd.PowerCutDisk;
 import io.skep.containerd.Tar;
 import io.skep.image.distribution.DistributionClient;
-import io.skep.image.distribution.RegistrySettings;
 import io.skep.linux.AtomicFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.skep.api;
 
 import io.skep.common.NodeConditions;
+import io.skep.common.RegistrySettings;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.record.HostConfig;
-import io.skep.image.distribution.RegistrySettings;
 import io.skep.network.NetworkSettings;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,9 +1,9 @@
 package io.skep.api;
 
-import io.skep.api.backend.RemoteRegistry;
-import io.skep.api.backend.SwarmNode;
 import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.SwarmNode;
+import io.skep.registry.RemoteRegistry;
 import io.skep.wire.Access;
 import io.skep.wire.Peer;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.skep.daemon;
 
 import io.skep.api.ApiServer;
 import io.skep.api.ListenAddress;
-import io.skep.daemon.config.Configuration;
-import io.skep.daemon.config.Configuration.TlsMode;
-import io.skep.daemon.config.ListenHost;
+import io.skep.config.Configuration;
+import io.skep.config.Configuration.TlsMode;
+import io.skep.config.ListenHost;
 import io.skep.linux.LinuxSockets;
 import java.io.IOException;
 import java.net.InetAddress;

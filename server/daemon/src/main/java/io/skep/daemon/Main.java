@@ -1,12 +1,12 @@
 package io.skep.daemon;
 
 import io.skep.api.ApiServer;
-import io.skep.daemon.config.Configuration;
-import io.skep.daemon.config.Configuration.TlsMode;
-import io.skep.daemon.config.ConfigurationException;
-import io.skep.daemon.config.DaemonArguments;
-import io.skep.daemon.config.HostEnvironment;
-import io.skep.daemon.config.LoadedConfiguration;
+import io.skep.config.Configuration;
+import io.skep.config.Configuration.TlsMode;
+import io.skep.config.ConfigurationException;
+import io.skep.config.DaemonArguments;
+import io.skep.config.HostEnvironment;
+import io.skep.config.LoadedConfiguration;
 import java.time.InstantSource;
 import java.util.List;
 

@@ -1,9 +1,9 @@
 package io.skep.daemon;
 
 import io.skep.common.ControlCharacters;
-import io.skep.daemon.config.Configuration;
-import io.skep.daemon.config.Configuration.LogFormat;
-import io.skep.daemon.config.Configuration.LogLevel;
+import io.skep.config.Configuration;
+import io.skep.config.Configuration.LogFormat;
+import io.skep.config.Configuration.LogLevel;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.skep.daemon;
 
 import io.skep.api.ApiServer;
-import io.skep.daemon.config.ConfigurationException;
-import io.skep.daemon.config.DaemonArguments;
-import io.skep.daemon.config.HostEnvironment;
-import io.skep.daemon.config.LoadedConfiguration;
+import io.skep.config.ConfigurationException;
+import io.skep.config.DaemonArguments;
+import io.skep.config.HostEnvironment;
+import io.skep.config.LoadedConfiguration;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

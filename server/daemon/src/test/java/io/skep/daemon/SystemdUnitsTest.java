@@ -2,7 +2,7 @@ package io.skep.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.daemon.config.DaemonArguments;
+import io.skep.config.DaemonArguments;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

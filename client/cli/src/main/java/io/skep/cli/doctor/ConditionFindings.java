@@ -3,7 +3,7 @@ package io.skep.cli.doctor;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.NodeCondition;
-import io.skep.daemon.config.ListenHost;
+import io.skep.config.ListenHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.skep.cli.doctor;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonTree;
-import io.skep.daemon.config.ListenHost;
+import io.skep.config.ListenHost;
 import io.skep.linux.SearchPath;
 import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;

@@ -2,7 +2,7 @@ package io.skep.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.daemon.config.ListenHost;
+import io.skep.config.ListenHost;
 import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;

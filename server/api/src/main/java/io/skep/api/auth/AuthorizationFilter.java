@@ -2,7 +2,6 @@ package io.skep.api.auth;
 
 import io.skep.api.auth.RoutePermissions.Permission;
 import io.skep.api.backend.ObjectLookup;
-import io.skep.api.backend.SwarmNode;
 import io.skep.api.backend.TaskContainers;
 import io.skep.api.engine.ContainerFilters;
 import io.skep.api.http.ApiException;
@@ -19,6 +18,7 @@ import io.skep.control.access.CommandPolicy;
 import io.skep.control.access.ImagePolicy;
 import io.skep.engine.record.ExecConfig;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule.Role;

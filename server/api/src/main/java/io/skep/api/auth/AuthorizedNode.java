@@ -1,10 +1,10 @@
 package io.skep.api.auth;
 
-import io.skep.api.backend.RemoteRegistry;
-import io.skep.api.backend.SwarmNode;
 import io.skep.common.NodeConditions;
 import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.SwarmNode;
+import io.skep.registry.RemoteRegistry;
 import io.skep.wire.Access;
 import io.skep.wire.ApiCaller;
 import java.time.Duration;

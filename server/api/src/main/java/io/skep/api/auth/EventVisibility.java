@@ -1,9 +1,9 @@
 package io.skep.api.auth;
 
-import io.skep.api.backend.SwarmNode;
 import io.skep.api.system.EventMessage;
 import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;

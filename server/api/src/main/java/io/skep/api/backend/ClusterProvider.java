@@ -2,6 +2,7 @@ package io.skep.api.backend;
 
 import io.skep.api.http.ApiException;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.SwarmNode;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.skep.api.backend;
 
-import io.skep.api.http.ApiVersion;
+import io.skep.common.ApiVersion;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -1,13 +1,13 @@
 package io.skep.api.distribution;
 
-import io.skep.api.backend.RemoteRegistry;
-import io.skep.api.backend.SwarmNode;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.remote.ForwardedCall;
-import io.skep.api.remote.NodeCallStream;
+import io.skep.manager.relay.NodeCallStream;
+import io.skep.node.SwarmNode;
+import io.skep.registry.RemoteRegistry;
 import io.skep.wire.NodeRequest;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

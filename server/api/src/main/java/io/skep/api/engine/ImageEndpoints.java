@@ -2,7 +2,6 @@ package io.skep.api.engine;
 
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.ApiVersion;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonIn;
@@ -13,6 +12,7 @@ import io.skep.api.http.Router;
 import io.skep.api.http.TimeParameters;
 import io.skep.api.json.ImageInspectJson;
 import io.skep.api.json.RecordJson;
+import io.skep.common.ApiVersion;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ImageInspect;

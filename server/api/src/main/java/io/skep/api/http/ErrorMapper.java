@@ -1,9 +1,9 @@
 package io.skep.api.http;
 
-import io.skep.api.backend.SwarmException;
 import io.skep.common.EngineException;
 import io.skep.common.RpcErrors;
 import io.skep.control.model.CommandException;
+import io.skep.node.SwarmException;
 
 /** Maps command, swarm and engine errors to HTTP statuses and messages. */
 public final class ErrorMapper {

@@ -1,9 +1,9 @@
 package io.skep.api.json;
 
 import com.google.protobuf.Timestamp;
-import io.skep.api.http.ApiVersion;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.TimeParameters;
+import io.skep.common.ApiVersion;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;

@@ -1,7 +1,7 @@
 package io.skep.api.json;
 
-import io.skep.api.http.ApiVersion;
 import io.skep.api.http.JsonOut;
+import io.skep.common.ApiVersion;
 import io.skep.engine.record.ImageInspect;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package io.skep.api.json;
 
 import io.skep.api.backend.TaskNames;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.ApiVersion;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
+import io.skep.common.ApiVersion;
 import io.skep.wire.Driver;
 import io.skep.wire.IPAMConfig;
 import io.skep.wire.IPAMOptions;

@@ -9,6 +9,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseStream;
 import io.skep.api.http.Router;
 import io.skep.api.http.StreamFrames;
+import io.skep.manager.relay.NodeCallStream;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeCallHeader;
 import io.skep.wire.NodeRequest;

@@ -1,6 +1,7 @@
 package io.skep.api.remote;
 
 import com.google.protobuf.ByteString;
+import io.skep.manager.relay.NodeCallStream;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
 import java.io.IOException;

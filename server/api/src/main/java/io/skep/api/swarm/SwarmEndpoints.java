@@ -1,7 +1,6 @@
 package io.skep.api.swarm;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.SwarmNode;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonIn;
@@ -12,6 +11,7 @@ import io.skep.api.json.ClusterJson;
 import io.skep.api.json.NodeJson;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.node.SwarmNode;
 import io.skep.wire.CAConfig;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterSpec;

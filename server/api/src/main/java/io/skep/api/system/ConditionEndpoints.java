@@ -1,8 +1,6 @@
 package io.skep.api.system;
 
-import io.skep.api.backend.ConditionReports;
 import io.skep.api.backend.ObjectLookup;
-import io.skep.api.backend.SwarmNode;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
@@ -10,6 +8,8 @@ import io.skep.common.ControlCharacters;
 import io.skep.common.NodeCondition;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.ConditionReports;
+import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;

@@ -2,12 +2,12 @@ package io.skep.api.system;
 
 import io.skep.api.engine.ContainerList;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.ApiVersion;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.json.ContainerJson;
 import io.skep.api.json.RecordJson;
+import io.skep.common.ApiVersion;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.ImageSummary;

@@ -2,11 +2,11 @@ package io.skep.api.system;
 
 import com.google.protobuf.Timestamp;
 import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiVersion;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.TimeParameters;
 import io.skep.api.json.EnumNames;
+import io.skep.common.ApiVersion;
 import io.skep.common.EngineEvent;
 import io.skep.store.Event;
 import io.skep.store.Kind;

@@ -16,6 +16,7 @@ import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.control.model.CommandException;
+import io.skep.node.SwarmNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

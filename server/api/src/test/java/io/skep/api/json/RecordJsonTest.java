@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.skep.api.http.ApiVersion;
 import io.skep.api.http.JsonIn;
+import io.skep.common.ApiVersion;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.CreateVolume;

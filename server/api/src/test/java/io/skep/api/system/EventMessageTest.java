@@ -3,9 +3,9 @@ package io.skep.api.system;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
-import io.skep.api.http.ApiVersion;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
+import io.skep.common.ApiVersion;
 import io.skep.common.EngineEvent;
 import io.skep.store.Event;
 import io.skep.store.Kind;

@@ -1,0 +1,174 @@
+package io.skep.config;
+
+import io.skep.common.RegistrySettings;
+import io.skep.common.Subnet;
+import io.skep.engine.record.HostConfig;
+import io.skep.network.NetworkSettings;
+import io.skep.wire.GenericResource;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The complete, validated configuration of skepd. See docs/reference/daemon-json.md for each setting.
+ *
+ * @param pidFile empty for {@code --pidfile ""}
+ * @param socketGroup the group that owns the Unix sockets
+ * @param groupExplicit whether the group was set explicitly, in which case it is an error if it does not exist
+ * @param labels in the order given
+ * @param auditSyslog the syslog address that also receives the audit log, or empty
+ * @param shutdownTimeout empty for no limit
+ */
+public record Configuration(
+        List<ListenHost> hosts,
+        String socketGroup,
+        boolean groupExplicit,
+        Tls tls,
+        boolean insecurePlainTcp,
+        String minApiVersion,
+        Path dataRoot,
+        Path execRoot,
+        Optional<Path> pidFile,
+        Map<String, String> labels,
+        List<GenericResource> nodeGenericResources,
+        Swarm swarm,
+        Lan lan,
+        Log log,
+        String auditSyslog,
+        Optional<Endpoint> metricsAddress,
+        Optional<Duration> shutdownTimeout,
+        Engine engine) {
+
+    public Configuration {
+        hosts = List.copyOf(hosts);
+        nodeGenericResources = List.copyOf(nodeGenericResources);
+    }
+
+    /** Returns this configuration with the reloadable settings of another. */
+    public Configuration reloaded(Configuration next) {
+        return new Configuration(
+                hosts,
+                socketGroup,
+                groupExplicit,
+                tls,
+                insecurePlainTcp,
+                minApiVersion,
+                dataRoot,
+                execRoot,
+                pidFile,
+                next.labels,
+                nodeGenericResources,
+                swarm,
+                lan,
+                next.log,
+                auditSyslog,
+                metricsAddress,
+                next.shutdownTimeout,
+                engine);
+    }
+
+    /** The TLS mode of {@code tcp://} listeners. */
+    public enum TlsMode {
+        /** No TLS: whoever connects has full control. */
+        OFF,
+        /** The server proves who it is, clients do not. */
+        SERVER,
+        /** Both do. */
+        MUTUAL
+    }
+
+    /** TLS settings. The files are read only if the mode requires them. */
+    public record Tls(TlsMode mode, Path caCertificates, Path certificate, Path key) {}
+
+    /**
+     * Swarm settings.
+     *
+     * @param defaultAdvertiseAddress an address or interface name, or empty
+     * @param advertiseAddress an address or interface name that replaces the stored advertise address at the next
+     *     start, or empty
+     * @param managers additional manager addresses
+     * @param dockerDataRoot the data-root of a Docker Engine on this host that should reach the cluster's registry
+     */
+    public record Swarm(
+            String defaultAdvertiseAddress,
+            String advertiseAddress,
+            List<Endpoint> managers,
+            Optional<Path> dockerDataRoot) {
+        public Swarm {
+            managers = List.copyOf(managers);
+        }
+    }
+
+    /**
+     * LAN DNS settings.
+     *
+     * @param domain the DNS domain in lower case; empty if LAN DNS is disabled
+     * @param clients the subnets that may query, in addition to private networks
+     */
+    public record Lan(String domain, List<Subnet> clients) {
+        public Lan {
+            clients = List.copyOf(clients);
+        }
+    }
+
+    /**
+     * Container engine settings.
+     *
+     * @param enabled whether this node runs containers
+     * @param containerd the socket of an existing containerd, or empty to start a managed one
+     * @param runtimes OCI runtime commands with their arguments, by name; includes runc
+     * @param defaultRuntime a runtime name, crun, or empty to detect one
+     * @param cgroupParent the default parent cgroup of containers, or empty
+     * @param containers the default container settings
+     * @param buildCacheBytes the size limit of the build cache
+     */
+    public record Engine(
+            boolean enabled,
+            String containerd,
+            Map<String, String> runtimes,
+            String defaultRuntime,
+            String cgroupParent,
+            RegistrySettings registries,
+            NetworkSettings networks,
+            HostConfig containers,
+            long buildCacheBytes) {
+        public Engine {
+            runtimes = Map.copyOf(runtimes);
+        }
+    }
+
+    /** Log levels, from most to least verbose. The daemon never logs above error. */
+    public enum LogLevel {
+        TRACE,
+        DEBUG,
+        INFO,
+        WARN,
+        ERROR
+    }
+
+    public enum LogFormat {
+        TEXT,
+        JSON
+    }
+
+    /**
+     * Logging settings.
+     *
+     * @param level the effective level, including the effect of {@code debug}
+     */
+    public record Log(LogLevel level, LogFormat format) {}
+
+    /**
+     * A host and port.
+     *
+     * @param address a host name, or an IP address without brackets
+     */
+    public record Endpoint(String address, int port) {
+        @Override
+        public String toString() {
+            return (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.skep.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.config.ConfigJson.Position;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
+
+@Tag("parser")
+class ConfigJsonParserTest {
+    private static final String SAMPLE =
+            "{\"hosts\": [\"tcp://127.0.0.1:2375\"], \"labels\": [\"a=b\"], \"debug\": true, \"shutdown-timeout\": 3,"
+                    + " \"default-address-pools\": [{\"base\": \"10.0.0.0/8\", \"size\": 24}]}";
+
+    @Example
+    void recordsValuePositions() throws Exception {
+        ConfigJson json = parse("{\n  \"a\": [1e2, \"\\u00e9\\n\"],\r\n\t\"b\": null}");
+        assertThat(json)
+                .isEqualTo(new ConfigJson.Members(
+                        new Position(1, 1),
+                        List.of(
+                                new ConfigJson.Member(
+                                        new Position(2, 3),
+                                        "a",
+                                        new ConfigJson.Array(
+                                                new Position(2, 8),
+                                                List.of(
+                                                        new ConfigJson.Numeral(new Position(2, 9), "1e2"),
+                                                        new ConfigJson.Text(new Position(2, 14), "\u00e9\n")))),
+                                new ConfigJson.Member(
+                                        new Position(3, 2), "b", new ConfigJson.Null(new Position(3, 7))))));
+    }
+
+    @Example
+    void nestingIsBounded() {
+        assertThatThrownBy(() -> parse("[".repeat(100_000)))
+                .isInstanceOf(ConfigJsonParser.SyntaxException.class)
+                .hasMessage("nested more than 32 levels deep");
+    }
+
+    @Example
+    void rejectsInvalidAddress() {
+        assertThatThrownBy(() -> ListenHost.parse("tcp://0.:2376", true, Path.of("/run/skep.sock")))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessage("invalid IP address \"0.\"");
+        readsOrRefuses("{\"hosts\": [\"tcp://0.:2376\"]}".getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Property(tries = 2000, seed = "1")
+    void parsesAnyBytesOrReportsOneLineErrors(@ForAll byte[] bytes) {
+        readsOrRefuses(bytes);
+    }
+
+    @Property(tries = 2000, seed = "1")
+    void parsesCorruptFileOrReportsOneLineErrors(@ForAll("damaged") String json) {
+        readsOrRefuses(json.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** A sample with a piece cut out and another put in its place. */
+    @Provide
+    Arbitrary<String> damaged() {
+        Arbitrary<Integer> places = Arbitraries.integers().between(0, SAMPLE.length());
+        Arbitrary<String> pieces = Arbitraries.strings()
+                .withChars("{}[]\",:\\0123456789.eE+-truefalsn \n\u0000\u00e9")
+                .ofMaxLength(4);
+        return net.jqwik.api.Combinators.combine(places, places, pieces)
+                .as((a, b, piece) -> SAMPLE.substring(0, Math.min(a, b)) + piece + SAMPLE.substring(Math.max(a, b)));
+    }
+
+    private static void readsOrRefuses(byte[] bytes) {
+        Path path = Path.of("/etc/skep/daemon.json");
+        try {
+            HostEnvironment surroundings = new HostEnvironment(java.util.Map.of(), false, Path.of("/root"), false);
+            new ConfigurationResolver(ConfigurationFile.parse(path, bytes).settings(), java.util.Map.of(), surroundings)
+                    .resolve();
+        } catch (ConfigurationException mistake) {
+            assertThat(String.valueOf(mistake.getMessage()).split("\n", -1))
+                    .allSatisfy(line -> assertThat(line).startsWith(path + ":").doesNotContain("\u0000"));
+        }
+    }
+
+    private static ConfigJson parse(String text) throws ConfigJsonParser.SyntaxException {
+        return ConfigJsonParser.parse(text);
+    }
+}

@@ -1,5 +1,0 @@
-/** The configuration of skepd: flags, daemon.json, environment and defaults, and their validation. */
-@NullMarked
-package io.skep.daemon.config;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.skep.daemon.config;
-
-import org.jspecify.annotations.NullMarked;

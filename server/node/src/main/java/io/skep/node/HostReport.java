@@ -1,0 +1,38 @@
+package io.skep.node;
+
+import io.skep.common.NodeCondition;
+import io.skep.common.NodeConditions;
+import io.skep.control.explain.ClusterConditions;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.Node;
+import io.skep.wire.NodeDescription;
+import java.util.List;
+
+/** The part of a node's description that only Skep managers read: feature level, routes and conditions. */
+final class HostReport {
+    private HostReport() {}
+
+    static NodeDescription.Builder addTo(NodeDescription.Builder description, NodeConditions conditions) {
+        return description
+                .setFeatureLevel(FeatureLevel.CURRENT)
+                .addAllRoutes(HostRoutes.read())
+                .addAllConditions(
+                        conditions.all().stream().map(ConditionReports::of).toList());
+    }
+
+    /**
+     * Raises a condition for each overlay network of this node that overlaps one of the host's routes.
+     *
+     * @param self this node as its manager sent it. That happens whenever its networks or its reported routes change
+     */
+    static void checkSubnets(Node self, NodeConditions conditions) {
+        Node.Builder current = self.toBuilder();
+        // Docker managers drop the routes from the description.
+        current.getDescriptionBuilder().clearRoutes().addAllRoutes(HostRoutes.read());
+        List<NodeCondition> collisions = ClusterConditions.collisions(current.build()).stream()
+                .map(found -> new NodeCondition(
+                        NodeCondition.Type.SUBNET_COLLISION, found.getSubject(), found.getMessage(), found.getFix()))
+                .toList();
+        conditions.replace(NodeCondition.Type.SUBNET_COLLISION, collisions);
+    }
+}

@@ -1,0 +1,133 @@
+package io.skep.node;
+
+import io.skep.common.NodeConditions;
+import io.skep.manager.ClusterAccess;
+import io.skep.registry.RegistryPeers;
+import io.skep.registry.RemoteRegistry;
+import io.skep.wire.Access;
+import io.skep.wire.ClusterSpec;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.Peer;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This node's swarm membership, as used by {@code docker swarm init|join|leave|unlock} and {@code docker info}. Methods
+ * block, and throw {@link SwarmException} when a request is rejected.
+ */
+public interface SwarmNode {
+    /** The API's {@code LocalNodeState}. */
+    enum LocalState {
+        INACTIVE,
+        PENDING,
+        ACTIVE,
+        ERROR,
+        LOCKED
+    }
+
+    /**
+     * The swarm status of this node.
+     *
+     * @param nodeId empty while inactive
+     * @param nodeAddress the advertised address, without port
+     * @param controlAvailable whether it is a manager that participates in the quorum
+     * @param error the reason it is not active, or empty
+     * @param remoteManagers the known managers
+     */
+    record Status(
+            LocalState state,
+            String nodeId,
+            String nodeAddress,
+            boolean controlAvailable,
+            String error,
+            List<Peer> remoteManagers) {
+        public Status {
+            remoteManagers = List.copyOf(remoteManagers);
+        }
+    }
+
+    /** The parameters of {@code POST /swarm/init}. */
+    record InitRequest(
+            String listenAddress,
+            String advertiseAddress,
+            String dataPathAddress,
+            int dataPathPort,
+            boolean forceNewCluster,
+            ClusterSpec spec,
+            boolean autoLockManagers,
+            NodeSpec.Availability availability,
+            List<String> defaultAddressPools,
+            int subnetSize) {
+        public InitRequest {
+            defaultAddressPools = List.copyOf(defaultAddressPools);
+        }
+
+        /** Without the spec, which may hold the key of the CA. */
+        @Override
+        public String toString() {
+            return "InitRequest[" + advertiseAddress + "]";
+        }
+    }
+
+    /** The parameters of {@code POST /swarm/join}. */
+    record JoinRequest(
+            String listenAddress,
+            String advertiseAddress,
+            String dataPathAddress,
+            List<String> remoteAddresses,
+            String joinToken,
+            NodeSpec.Availability availability) {
+        public JoinRequest {
+            remoteAddresses = List.copyOf(remoteAddresses);
+        }
+
+        /** Without the join token. */
+        @Override
+        public String toString() {
+            return "JoinRequest" + remoteAddresses;
+        }
+    }
+
+    Status status();
+
+    /** Returns the current conditions of this node. */
+    default List<NodeConditions.Active> conditions() {
+        return List.of();
+    }
+
+    /** Returns the rules for callers of the API as this node last heard them; none when there never were any. */
+    Access access();
+
+    /** Returns the cluster when this node is a manager that runs, and null otherwise. */
+    @Nullable
+    ClusterAccess cluster();
+
+    /**
+     * Returns the cluster as {@link #cluster} does, but waits for it while the manager of this node is being started.
+     *
+     * @return null when it is not there in time, and at once when this node is not to be a manager
+     */
+    @Nullable
+    ClusterAccess awaitCluster(Duration timeout) throws InterruptedException;
+
+    /** Returns the way to the cluster's registry at a manager; null when this machine is in no cluster. */
+    @Nullable
+    RemoteRegistry remoteRegistry();
+
+    /** Returns a client for the registry replicas on the managers. */
+    default RegistryPeers registryPeers() {
+        return new RegistryPeers(() -> status().nodeId(), this::cluster);
+    }
+
+    /** Makes a cluster, or takes over the one it was part of ({@code forceNewCluster}); returns the node id. */
+    String init(InitRequest request);
+
+    /** Joins a cluster; returns when the node is part of it, fails after 20 s while the attempt goes on. */
+    void join(JoinRequest request);
+
+    void leave(boolean force);
+
+    /** Opens the encrypted state of a locked manager. */
+    void unlock(String key);
+}

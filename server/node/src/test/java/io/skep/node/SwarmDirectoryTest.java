@@ -1,0 +1,60 @@
+package io.skep.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.node.SwarmDirectory.Setup;
+import io.skep.wire.Peer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SwarmDirectoryTest {
+    @TempDir
+    Path root;
+
+    @Test
+    void isEmptyInitially() throws IOException {
+        SwarmDirectory folder = new SwarmDirectory(root);
+        assertThat(folder.setup()).isEmpty();
+        assertThat(folder.managers()).isEmpty();
+    }
+
+    @Test
+    void storesSetup() throws IOException {
+        Setup setup = new Setup("0.0.0.0:2377", "10.0.0.1:2377", true, "10.1.0.1", false);
+        new SwarmDirectory(root).saveSetup(setup);
+        new SwarmDirectory(root).saveSetup(setup.withManagerJoined(true));
+        assertThat(new SwarmDirectory(root).setup()).contains(setup.withManagerJoined(true));
+    }
+
+    @Test
+    void storesManagersInDockerFormat() throws IOException {
+        Peer peer = Peer.newBuilder().setNodeId("n1").setAddr("10.0.0.1:2377").build();
+        new SwarmDirectory(root).saveManagers(List.of(peer));
+        assertThat(root.resolve("swarm/state.json")).hasContent("[{\"node_id\":\"n1\",\"addr\":\"10.0.0.1:2377\"}]");
+        assertThat(new SwarmDirectory(root).managers()).containsExactly(peer);
+    }
+
+    @Test
+    void reportsCorruptFile() throws IOException {
+        Files.createDirectories(root.resolve("swarm"));
+        Files.writeString(root.resolve("swarm/skep-state.json"), "{\"listen_address\": ");
+        assertThatThrownBy(() -> new SwarmDirectory(root).setup())
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("skep-state.json is corrupt");
+    }
+
+    @Test
+    void deleteRemovesEverything() throws IOException {
+        SwarmDirectory folder = new SwarmDirectory(root);
+        folder.saveManagers(List.of());
+        Files.createDirectories(folder.raft().resolve("log"));
+        Files.writeString(folder.raft().resolve("log/1"), "x");
+        folder.delete();
+        assertThat(root).isEmptyDirectory();
+    }
+}

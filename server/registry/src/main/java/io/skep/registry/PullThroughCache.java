@@ -1,0 +1,124 @@
+package io.skep.registry;
+
+import io.skep.common.EngineException;
+import io.skep.control.access.RegistryNames;
+import io.skep.image.RegistryStore;
+import io.skep.image.distribution.RegistryException;
+import io.skep.image.distribution.Repository;
+import io.skep.image.oci.Reference;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
+import io.skep.wire.RegistryImage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A pull-through cache for external registries: the repository {@code docker.io/library/nginx} of the cluster registry
+ * caches the image of that name on first use.
+ *
+ * <p>A tag is revalidated upstream on every request, with HEAD and without credentials; if the upstream does not
+ * respond, the cached copy is served. Of a multi-platform image, only the platforms that are pulled are cached.
+ */
+public final class PullThroughCache {
+    private static final Logger LOG = LoggerFactory.getLogger(PullThroughCache.class);
+    private static final Pattern TAG = Pattern.compile("\\w[\\w.-]{0,127}");
+
+    /** For the answer from outside, where there is a copy. */
+    private static final Duration REVALIDATION_TIMEOUT = Duration.ofSeconds(3);
+
+    /** For the answer where there is none, and again for the layers; clients of engines wait a minute. */
+    private static final Duration PULL_TIMEOUT = Duration.ofSeconds(25);
+
+    private final Supplier<ClusterAccess> cluster;
+    private final Supplier<RegistryStore> storage;
+
+    /** Creates the cache. Each supplier throws if this node is not a running manager with an engine. */
+    public PullThroughCache(Supplier<ClusterAccess> cluster, Supplier<RegistryStore> storage) {
+        this.cluster = cluster;
+        this.storage = storage;
+    }
+
+    /** Returns the registry outside that a repository holds copies from. Names have no colon, so a port follows "_". */
+    public static Optional<String> origin(ClusterState state, String repository) {
+        return RegistryTable.settings(state).getPullThroughList().stream()
+                .filter(host -> repository.startsWith(host.replace(':', '_') + "/"))
+                .findFirst();
+    }
+
+    /** Returns the repository outside that one of the cluster stands for. */
+    public Optional<Repository> upstream(ClusterState state, String repository) {
+        return origin(state, repository)
+                .map(host -> Reference.parse(host + repository.substring(host.length())))
+                .map(name -> storage.get().upstream(name));
+    }
+
+    /** Returns a manifest from outside, and keeps it; nothing when the registry is to answer by what it has. */
+    public Optional<Repository.RawManifest> manifest(ClusterState state, String repository, String reference)
+            throws InterruptedException {
+        RegistryImage copy = state.registryImages().get(RegistryNames.of(repository, reference));
+        Optional<Repository> upstream = (Reference.isDigest(reference)
+                        ? copy == null
+                        : TAG.matcher(reference).matches())
+                ? upstream(state, repository)
+                : Optional.empty();
+        if (upstream.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<Repository.RawManifest> fresh = resolveUpstream(repository, upstream.get(), reference, copy != null)
+                .filter(manifest -> copy == null
+                        || !copy.getDigest().equals(manifest.descriptor().digest()));
+        if (fresh.isPresent()) {
+            // What takes longer goes on, and the client gets the layers from outside meanwhile.
+            var _ = Thread.ofVirtual()
+                    .name("pull-through")
+                    .start(() -> cache(repository, reference, upstream.get(), fresh.get()))
+                    .join(PULL_TIMEOUT);
+        }
+        return fresh;
+    }
+
+    private Optional<Repository.RawManifest> resolveUpstream(
+            String repository, Repository upstream, String reference, boolean hasCopy) throws InterruptedException {
+        RegistryStore store = storage.get();
+        FutureTask<Repository.RawManifest> question =
+                new FutureTask<>(() -> store.resolve(repository, upstream, reference));
+        Thread.ofVirtual().name("pull-through").start(question);
+        try {
+            return Optional.of(
+                    question.get((hasCopy ? REVALIDATION_TIMEOUT : PULL_TIMEOUT).toMillis(), TimeUnit.MILLISECONDS));
+        } catch (ExecutionException | TimeoutException e) {
+            Throwable cause = e.getCause();
+            if (hasCopy
+                    || (cause instanceof RegistryException refused
+                            && refused.kind() == RegistryException.Kind.NOT_FOUND)) {
+                return Optional.empty();
+            }
+            // Clients try again after a failure of the server, and do not show its reason.
+            throw EngineException.notFound("pull-through cache: "
+                    + upstream.name().repository() + " is not cached and the upstream request failed: "
+                    + (cause == null ? "timed out" : cause.getMessage()));
+        } finally {
+            question.cancel(true);
+        }
+    }
+
+    private void cache(String repository, String reference, Repository upstream, Repository.RawManifest manifest) {
+        try {
+            RegistryStore.StoredManifest stored = storage.get().cacheUpstream(repository, upstream, manifest);
+            var _ = RegistryTable.put(cluster.get(), repository, reference, stored, true);
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("registry: failed to cache {}: {}", RegistryNames.of(repository, reference), e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package io.skep.registry;
+
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.DisplayFormat;
+import io.skep.image.RegistryStore;
+import io.skep.store.ClusterState;
+import io.skep.wire.Access;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which repositories of the cluster registry a client may read or write. */
+@FunctionalInterface
+public interface RegistryPermissions {
+    /** The label by which an administrator lets a worker {@code pull} all images, or {@code push} too. */
+    String NODE_LABEL = "io.skep.registry";
+
+    RegistryPermissions ALL = (_, _) -> Optional.empty();
+
+    /** Returns why the client may not read a repository, or change it. */
+    Optional<String> denialReason(String repository, boolean change);
+
+    default boolean mayRead(String repository) {
+        return denialReason(repository, false).isEmpty();
+    }
+
+    /** Users may access the repositories of the stacks they operate. */
+    static RegistryPermissions ofCaller(Supplier<Access> rules, ApiCaller caller) {
+        return (repository, _) -> CallerPermissions.of(rules.get(), caller)
+                                .roleForRepository(repository)
+                                .getNumber()
+                        >= Role.OPERATOR_VALUE
+                ? Optional.empty()
+                : Optional.of("access denied: repository " + repository
+                        + " is outside the stacks you operate; a stack's repositories are named STACK/NAME");
+    }
+
+    /** A worker may only pull the repositories of its tasks: pushing would let it control what runs on managers. */
+    static RegistryPermissions ofNode(Supplier<ClusterState> newest, String nodeId) {
+        // Once for a request, also one for the catalog.
+        AtomicReference<@Nullable ClusterState> read = new AtomicReference<>();
+        return (repository, change) -> {
+            ClusterState state = Objects.requireNonNullElseGet(read.get(), newest);
+            read.set(state);
+            Node node = state.nodes().get(nodeId);
+            if (node == null) {
+                return Optional.of("this node is no longer a member of the cluster");
+            }
+            String granted = node.getSpec().getAnnotations().getLabelsOrDefault(NODE_LABEL, "");
+            String needed = change ? "push" : "pull";
+            if (node.getRole() == NodeRole.MANAGER
+                    || granted.equals("push")
+                    || granted.equals(needed)
+                    || (!change
+                            && state.tasksOfNode(nodeId).stream()
+                                    .anyMatch(task -> RegistryStore.isInRepository(
+                                            task.getSpec().getContainer().getImage(), repository)))) {
+                return Optional.empty();
+            }
+            return Optional.of("a worker may only pull the images of its tasks; to allow it to " + needed + " "
+                    + repository + " and all other repositories, run: docker node update --label-add " + NODE_LABEL
+                    + "=" + needed + " " + DisplayFormat.name(node));
+        };
+    }
+}

@@ -1,0 +1,124 @@
+package io.skep.registry;
+
+import io.skep.control.access.RegistryNames;
+import io.skep.control.cluster.RegistryExpiry;
+import io.skep.control.model.CommandException;
+import io.skep.image.RegistryStore;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
+import io.skep.store.ObjectTable;
+import io.skep.wire.Command;
+import io.skep.wire.RegistryImage;
+import io.skep.wire.RegistryImageIds;
+import io.skep.wire.UpdateRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reconciles this manager's registry storage with the cluster state: fetches missing images from the other managers and
+ * deletes images that were removed.
+ */
+public final class RegistryReplicator {
+    private static final Logger LOG = LoggerFactory.getLogger(RegistryReplicator.class);
+
+    /** What was sent and has no name yet is about to get one. */
+    private static final Duration UNREFERENCED_AGE_MAX = Duration.ofHours(1);
+
+    private static final Duration RETRY = Duration.ofSeconds(20);
+
+    private static final Duration EXPIRY_INTERVAL = Duration.ofHours(1);
+
+    private final Supplier<RegistryStore> storage;
+    private final RegistryPeers peers;
+    private final AtomicBoolean busy = new AtomicBoolean();
+    private volatile @Nullable ObjectTable<RegistryImage> done;
+    private volatile Instant retryAt = Instant.EPOCH;
+    private volatile Instant cleaned = Instant.now();
+
+    public RegistryReplicator(Supplier<RegistryStore> storage, RegistryPeers peers) {
+        this.storage = storage;
+        this.peers = peers;
+    }
+
+    /** Looks whether there is something to do; returns at once, as it is asked often. */
+    public void reconcile(@Nullable ClusterAccess cluster) {
+        if (cluster == null) {
+            return;
+        }
+        if (Instant.now().isAfter(cleaned.plus(EXPIRY_INTERVAL))
+                && !cluster.localState().registryImages().values().isEmpty()) {
+            cleaned = Instant.now();
+            Thread.ofVirtual().name("registry-expiry").start(() -> removeExpired(cluster));
+        }
+        ObjectTable<RegistryImage> images = cluster.localState().registryImages();
+        if (images != done && Instant.now().isAfter(retryAt) && busy.compareAndSet(false, true)) {
+            Thread.ofVirtual().name("registry-keeper").start(() -> {
+                Duration pause = done == null ? Duration.ZERO : RETRY;
+                try {
+                    replicate(cluster);
+                    pause = Duration.ZERO;
+                } catch (CommandException | IOException e) {
+                    LOG.info("registry: replication to this manager is incomplete, retrying: {}", e.getMessage());
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                } catch (RuntimeException e) {
+                    LOG.warn("registry: replication to this manager failed, retrying", e);
+                } finally {
+                    retryAt = Instant.now().plus(pause);
+                    busy.set(false);
+                }
+            });
+        }
+    }
+
+    /** Each manager does: who comes second finds nothing to remove. */
+    private static void removeExpired(ClusterAccess cluster) {
+        try {
+            List<String> old = RegistryExpiry.expiredImages(cluster.read(), Instant.now());
+            if (!old.isEmpty()) {
+                var _ = cluster.execute(Command.newBuilder()
+                        .setRequestId(UUID.randomUUID().toString())
+                        .setUpdateRegistry(UpdateRegistry.newBuilder()
+                                .setRemove(RegistryImageIds.newBuilder().addAllIds(old)))
+                        .build());
+                LOG.info("registry: removed expired images: {}", String.join(", ", old));
+            }
+        } catch (CommandException e) {
+            LOG.info("registry: failed to remove expired images, retrying in an hour: {}", e.getMessage());
+        }
+    }
+
+    private void replicate(ClusterAccess cluster) throws IOException, InterruptedException {
+        RegistryStore store = storage.get();
+        store.setPeers(peers);
+        ClusterState state = cluster.read();
+        Set<String> wanted = new HashSet<>();
+        IOException failure = null;
+        for (RegistryImage image : state.registryImages().values()) {
+            if (!RegistryNames.isDigest(image.getId())) {
+                continue;
+            }
+            wanted.add(image.getId());
+            try {
+                store.fetch(RegistryNames.repository(image.getId()), image.getDigest(), image.getPulledThrough());
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        store.retain(wanted, Instant.now().minus(UNREFERENCED_AGE_MAX));
+        if (failure != null) {
+            throw failure;
+        }
+        done = state.registryImages();
+    }
+}

@@ -19,7 +19,15 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
-      <artifactId>daemon</artifactId>
+      <artifactId>config</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>linux</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>network</artifactId>
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
@@ -34,11 +42,15 @@
       <artifactId>netty-codec-http</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.avaje</groupId>
+      <artifactId>avaje-json-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
-    <!-- Every module has this in test scope, which would exclude it at run time. The logging backend is the daemon's
-         StandardErrorLog; adding tinylog-impl would write every line twice. -->
+    <!-- Every module has this in test scope, which would exclude it at run time. bin/skep has the daemon's
+         StandardErrorLog as its logging backend; adding tinylog-impl would write every line twice. -->
     <dependency>
       <groupId>org.tinylog</groupId>
       <artifactId>slf4j-tinylog</artifactId>
@@ -52,7 +64,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The runtime class path of bin/skepd and bin/skep, apart from this module's jar. -->
+            <!-- The runtime class path of bin/skep, apart from this module's jar. -->
             <id>runtime-jars</id>
             <goals><goal>copy-dependencies</goal></goals>
             <phase>package</phase>

@@ -48,6 +48,17 @@ class PackageOrderTest {
                 .allMatch(PackageOrderTest::isAllowed);
     }
 
+    /** Keeps {@code skep} usable on a machine that runs no daemon. */
+    @Test
+    void theClientDoesNotReachTheDaemonOrTheEngine() {
+        Map<String, Set<String>> uses = GRAPH.references().stream()
+                .collect(groupingBy(
+                        each -> each.from().module(), mapping(each -> each.to().module(), toSet())));
+        assertThat(List.of("server/config", "server/daemon", "server/api", "runtime/engine", "runtime/containerd"))
+                .filteredOn(module -> reaches(uses, "client/cli", module, new HashSet<>()))
+                .containsExactly("server/config");
+    }
+
     @Test
     void classNamesAreUnique() {
         assertThat(GRAPH.types().stream().map(MainClass::simpleName).filter(name -> !name.equals("Main")))

@@ -7,14 +7,23 @@ import java.util.stream.Stream;
 public final class EditDistance {
     private EditDistance() {}
 
-    /** Returns the nearest; there must be one. */
+    /** Returns the known name that is closest to this one; there must be at least one. */
     public static String closest(String name, Stream<String> known) {
         return known.min(Comparator.comparingInt(candidate -> distance(name, candidate)))
                 .orElseThrow();
     }
 
-    /** Counts the characters to insert, delete, replace or swap with their neighbour to make one text of the other. */
+    /** Counts the insertions, deletions, substitutions and transpositions that turn one string into the other. */
     public static int distance(String a, String b) {
+        return distance(a, b, true);
+    }
+
+    /** Returns the Levenshtein distance, in which a transposition counts as two edits. */
+    public static int levenshtein(String a, String b) {
+        return distance(a, b, false);
+    }
+
+    private static int distance(String a, String b, boolean transpositions) {
         int[] beforePrevious = new int[b.length() + 1];
         int[] previous = new int[b.length() + 1];
         int[] current = new int[b.length() + 1];
@@ -29,7 +38,7 @@ public final class EditDistance {
                 best = Math.min(best, previous[j - 1] + (same ? 0 : 1));
                 boolean swapped =
                         i > 1 && j > 1 && a.charAt(i - 1) == b.charAt(j - 2) && a.charAt(i - 2) == b.charAt(j - 1);
-                if (swapped) {
+                if (transpositions && swapped) {
                     best = Math.min(best, beforePrevious[j - 2] + 1);
                 }
                 current[j] = best;

@@ -5,20 +5,17 @@ import io.skep.common.RegistrySettings;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.record.HostConfig;
+import io.skep.linux.AtomicFiles;
 import io.skep.network.NetworkSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** A real engine in its own directory, with the API on a unix socket there. */
 public final class EngineFixture implements AutoCloseable {
@@ -89,19 +86,6 @@ public final class EngineFixture implements AutoCloseable {
     public void close() throws IOException {
         server.close();
         engine.close();
-        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                Files.delete(file);
-                return FileVisitResult.CONTINUE;
-            }
-
-            @Override
-            public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
-                    throws IOException {
-                Files.delete(directory);
-                return FileVisitResult.CONTINUE;
-            }
-        });
+        AtomicFiles.deleteTree(folder);
     }
 }

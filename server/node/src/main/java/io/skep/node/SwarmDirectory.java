@@ -6,19 +6,16 @@ import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.swarm.NodeCredentialStore;
+import io.skep.linux.AtomicFiles;
 import io.skep.wire.Peer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A node's swarm state under {@code <data-root>/swarm}: {@code certificates/}, {@code raft/} on managers,
@@ -219,12 +216,12 @@ final class SwarmDirectory {
 
     /** Removes the log of a manager that is one no longer. */
     void deleteRaft() throws IOException {
-        delete(raft());
+        AtomicFiles.deleteTree(raft());
     }
 
     /** Removes everything. */
     void delete() throws IOException {
-        delete(folder);
+        AtomicFiles.deleteTree(folder);
     }
 
     private Optional<byte[]> read(String name) throws IOException {
@@ -238,28 +235,5 @@ final class SwarmDirectory {
     private void write(String name, byte[] text) throws IOException {
         Files.createDirectories(folder);
         PrivateFiles.write(folder.resolve(name), text, PrivateFiles.Readers.EVERYONE);
-    }
-
-    private static void delete(Path root) throws IOException {
-        if (!Files.exists(root)) {
-            return;
-        }
-        Files.walkFileTree(root, new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                Files.deleteIfExists(file);
-                return FileVisitResult.CONTINUE;
-            }
-
-            @Override
-            public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
-                    throws IOException {
-                if (failure != null) {
-                    throw failure;
-                }
-                Files.deleteIfExists(directory);
-                return FileVisitResult.CONTINUE;
-            }
-        });
     }
 }

@@ -1,6 +1,7 @@
 package io.skep.registry;
 
 import io.skep.common.EngineException;
+import io.skep.common.ReferenceGrammar;
 import io.skep.control.access.RegistryNames;
 import io.skep.image.RegistryStore;
 import io.skep.image.distribution.RegistryException;
@@ -17,7 +18,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +30,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class PullThroughCache {
     private static final Logger LOG = LoggerFactory.getLogger(PullThroughCache.class);
-    private static final Pattern TAG = Pattern.compile("\\w[\\w.-]{0,127}");
 
     /** For the answer from outside, where there is a copy. */
     private static final Duration REVALIDATION_TIMEOUT = Duration.ofSeconds(3);
@@ -65,11 +64,10 @@ public final class PullThroughCache {
     public Optional<Repository.RawManifest> manifest(ClusterState state, String repository, String reference)
             throws InterruptedException {
         RegistryImage copy = state.registryImages().get(RegistryNames.of(repository, reference));
-        Optional<Repository> upstream = (Reference.isDigest(reference)
-                        ? copy == null
-                        : TAG.matcher(reference).matches())
-                ? upstream(state, repository)
-                : Optional.empty();
+        Optional<Repository> upstream =
+                (Reference.isDigest(reference) ? copy == null : ReferenceGrammar.isTag(reference))
+                        ? upstream(state, repository)
+                        : Optional.empty();
         if (upstream.isEmpty()) {
             return Optional.empty();
         }

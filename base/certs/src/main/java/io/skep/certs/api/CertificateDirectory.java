@@ -6,6 +6,7 @@ import io.skep.certs.PrivateFiles;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.certs.x509.Certificates;
 import io.skep.certs.x509.PrivateKeys;
+import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -25,7 +26,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -503,7 +503,7 @@ public final class CertificateDirectory {
 
     private static Path stage(Path target) throws IOException {
         Path staged = target.resolveSibling("." + target.getFileName() + ".new");
-        deleteTree(staged);
+        AtomicFiles.deleteTree(staged);
         PrivateFiles.createDirectory(target.resolveSibling(""));
         PrivateFiles.createDirectory(staged);
         return staged;
@@ -511,7 +511,7 @@ public final class CertificateDirectory {
 
     private static void publish(Path staged, Path target) throws IOException {
         Path old = target.resolveSibling("." + target.getFileName() + ".old");
-        deleteTree(old);
+        AtomicFiles.deleteTree(old);
         if (Files.exists(target)) {
             Files.move(target, old);
             Path client = old.resolve(CLIENT_OF_MACHINE);
@@ -520,18 +520,7 @@ public final class CertificateDirectory {
             }
         }
         Files.move(staged, target);
-        deleteTree(old);
-    }
-
-    private static void deleteTree(Path top) throws IOException {
-        if (Files.notExists(top)) {
-            return;
-        }
-        try (Stream<Path> paths = Files.walk(top)) {
-            for (Path path : paths.toList().reversed()) {
-                Files.delete(path);
-            }
-        }
+        AtomicFiles.deleteTree(old);
     }
 
     /** Returns whom the certificate in a file stands for. */

@@ -1,5 +1,6 @@
 package io.skep.control.command;
 
+import io.skep.common.ReferenceGrammar;
 import io.skep.control.access.RegistryNames;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -28,7 +29,7 @@ public final class RegistryCommands {
     private static final int UPSTREAMS_MAX = 32;
     private static final Pattern UPSTREAM = Pattern.compile("(?=.*[.:])[a-z0-9][a-z0-9.-]{0,99}(?::[0-9]{1,5})?");
     private static final Pattern NAME =
-            Pattern.compile("[a-z0-9][a-z0-9._/-]*(?::[a-zA-Z0-9_][a-zA-Z0-9_.-]{0,127}|@sha256:[a-f0-9]{64})");
+            Pattern.compile("[a-z0-9][a-z0-9._/-]*(?::" + ReferenceGrammar.TAG_SYNTAX + "|@sha256:[a-f0-9]{64})");
 
     public CommandResult update(Transaction transaction, UpdateRegistry change) {
         Cluster cluster = Lookups.requireCluster(transaction.state());

@@ -2,6 +2,7 @@ package io.skep.control.command;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.ProtocolMessageEnum;
+import io.skep.common.ReferenceGrammar;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Constraints;
@@ -168,7 +169,7 @@ final class ServiceValidation {
         if (container.getImage().isEmpty()) {
             throw invalid("ContainerSpec: image reference must be provided");
         }
-        if (!ImageReferenceValidation.isValid(container.getImage())) {
+        if (!ReferenceGrammar.isValid(container.getImage())) {
             throw invalid("ContainerSpec: \"" + container.getImage() + "\" is not a valid repository/tag");
         }
         Set<String> targets = new HashSet<>();

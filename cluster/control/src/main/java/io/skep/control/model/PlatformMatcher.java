@@ -1,58 +1,40 @@
 package io.skep.control.model;
 
+import io.skep.common.CpuArchitecture;
 import io.skep.wire.Platform;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/**
- * Matches image platforms against node platforms, normalizing architecture aliases.
- *
- * <p>Kernels report {@code x86_64} or {@code armv7l}, where images say {@code amd64} or {@code arm/v7}. A 32-bit ARM
- * node runs images of its own and older variants. If the image or the node does not specify a variant, they are assumed
- * to match.
- */
+/** Matches a service's placement platforms against a node's platform. An empty field of the service matches any. */
 public final class PlatformMatcher {
-    private static final int VARIANT_UNKNOWN = -1;
     private static final Set<String> OPERATING_SYSTEMS = Set.of("linux", "windows", "darwin", "freebsd");
 
-    /**
-     * A normalized platform.
-     *
-     * @param os lower case; empty if unknown
-     * @param architecture the OCI name; empty if unknown
-     * @param variant the 32-bit ARM variant, 5 to 7
-     */
-    private record NormalizedPlatform(String os, String architecture, int variant) {}
+    private record NormalizedPlatform(String os, CpuArchitecture cpu) {}
 
     private PlatformMatcher() {}
 
-    /** Returns whether a node fits one of the wanted platforms, or none is wanted. */
-    public static boolean match(List<Platform> wanted, Platform node) {
-        if (wanted.isEmpty()) {
+    /** Returns whether a node has one of the required platforms, or none is required. */
+    public static boolean match(List<Platform> required, Platform node) {
+        if (required.isEmpty()) {
             return true;
         }
-        NormalizedPlatform actual = normal(node);
-        for (Platform platform : wanted) {
-            if (fits(normal(platform), actual)) {
+        NormalizedPlatform actual = normalize(node);
+        for (Platform platform : required) {
+            if (matches(normalize(platform), actual)) {
                 return true;
             }
         }
         return false;
     }
 
-    private static boolean fits(NormalizedPlatform wanted, NormalizedPlatform actual) {
-        boolean osFits = wanted.os().isEmpty() || wanted.os().equals(actual.os());
-        boolean architectureFits =
-                wanted.architecture().isEmpty() || wanted.architecture().equals(actual.architecture());
-        return osFits && architectureFits && variantFits(wanted.variant(), actual.variant());
+    private static boolean matches(NormalizedPlatform required, NormalizedPlatform actual) {
+        return (required.os().isEmpty() || required.os().equals(actual.os()))
+                && (required.cpu().name().isEmpty() || actual.cpu().mayRun(required.cpu()));
     }
 
-    private static boolean variantFits(int wanted, int actual) {
-        return wanted == VARIANT_UNKNOWN || actual == VARIANT_UNKNOWN || wanted <= actual;
-    }
-
-    private static NormalizedPlatform normal(Platform platform) {
+    /** The architecture field may hold a whole platform, such as {@code linux/arm/v7}. */
+    private static NormalizedPlatform normalize(Platform platform) {
         String os = platform.getOs().toLowerCase(Locale.ROOT);
         String architecture = platform.getArchitecture().toLowerCase(Locale.ROOT);
         int slash = architecture.indexOf('/');
@@ -60,27 +42,6 @@ public final class PlatformMatcher {
             os = os.isEmpty() ? architecture.substring(0, slash) : os;
             architecture = architecture.substring(slash + 1);
         }
-        return switch (architecture) {
-            case "x86_64", "x86-64", "amd64" -> new NormalizedPlatform(os, "amd64", VARIANT_UNKNOWN);
-            case "aarch64", "arm64", "arm64/v8", "armv8l", "armv8b" ->
-                new NormalizedPlatform(os, "arm64", VARIANT_UNKNOWN);
-            case "i386", "i486", "i586", "i686", "x86", "386" -> new NormalizedPlatform(os, "386", VARIANT_UNKNOWN);
-            case "armhf" -> new NormalizedPlatform(os, "arm", 7);
-            case "armel" -> new NormalizedPlatform(os, "arm", 5);
-            default -> architecture.startsWith("arm") ? arm(os, architecture) : plain(os, architecture);
-        };
-    }
-
-    private static NormalizedPlatform plain(String os, String architecture) {
-        return new NormalizedPlatform(os, architecture, VARIANT_UNKNOWN);
-    }
-
-    /** Reads {@code arm}, {@code arm/v7}, {@code armv7}, {@code armv7l}, {@code armv6hf} and the like. */
-    private static NormalizedPlatform arm(String os, String architecture) {
-        int at = architecture.indexOf('v');
-        int variant = at < 0 || at + 1 >= architecture.length()
-                ? VARIANT_UNKNOWN
-                : Character.digit(architecture.charAt(at + 1), 10);
-        return new NormalizedPlatform(os, "arm", variant);
+        return new NormalizedPlatform(os, CpuArchitecture.ofSwarm(architecture));
     }
 }

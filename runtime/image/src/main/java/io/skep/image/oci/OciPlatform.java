@@ -1,8 +1,8 @@
 package io.skep.image.oci;
 
+import io.skep.common.CpuArchitecture;
 import io.skep.linux.HostMachine;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -51,7 +51,7 @@ public record OciPlatform(String os, String architecture, String variant, String
             "wasm");
     private static final int WINDOWS_BUILD_PARTS = 3;
 
-    /** How close another platform is to this one when it cannot be used. */
+    /** The distance to a platform whose images cannot run on this one. */
     public static final int UNUSABLE = Integer.MAX_VALUE;
 
     public OciPlatform {
@@ -59,34 +59,14 @@ public record OciPlatform(String os, String architecture, String variant, String
         if (os.equals("macos")) {
             os = "darwin";
         }
-        String[] normal = normalize(architecture.toLowerCase(Locale.ROOT), variant.toLowerCase(Locale.ROOT));
-        architecture = normal[0];
-        variant = normal[1];
+        CpuArchitecture cpu = CpuArchitecture.ofImage(architecture, variant);
+        architecture = cpu.name();
+        variant = cpu.variant();
         features = List.copyOf(features);
     }
 
     public OciPlatform(String os, String architecture, String variant) {
         this(os, architecture, variant, "", List.of());
-    }
-
-    private static String[] normalize(String architecture, String variant) {
-        return switch (architecture) {
-            case "x86_64", "x86-64", "amd64" -> new String[] {"amd64", variant.equals("v1") ? "" : variant};
-            case "i386", "i486", "i586", "i686", "386" -> new String[] {"386", ""};
-            case "aarch64", "arm64" ->
-                new String[] {"arm64", variant.equals("8") || variant.equals("v8") ? "" : variant};
-            case "armhf" -> new String[] {"arm", "v7"};
-            case "armel" -> new String[] {"arm", "v6"};
-            case "arm" -> new String[] {"arm", armVariant(variant)};
-            default -> new String[] {architecture, variant};
-        };
-    }
-
-    private static String armVariant(String variant) {
-        if (variant.isEmpty()) {
-            return "v7";
-        }
-        return variant.startsWith("v") ? variant : "v" + variant;
     }
 
     /** Returns the platform of this node. */
@@ -95,9 +75,9 @@ public record OciPlatform(String os, String architecture, String variant, String
     }
 
     /**
-     * Reads a platform as people write it: {@code os[(version)]/architecture/variant}, or only system or architecture.
+     * Parses {@code os[(version)]/architecture/variant}, or an operating system or architecture alone.
      *
-     * @throws IllegalArgumentException when it is none
+     * @throws IllegalArgumentException if it is invalid
      */
     public static OciPlatform parse(String text) {
         String[] parts = text.split("/", -1);
@@ -147,24 +127,22 @@ public record OciPlatform(String os, String architecture, String variant, String
     }
 
     /**
-     * Says how well an image for another platform runs on this one: 0 is best, {@link #UNUSABLE} is not at all.
+     * Ranks an image's platform for this one: 0 is the best match, {@link #UNUSABLE} is none.
      *
-     * @param emulate whether the older architecture of the same family will do as well, such as 386 on amd64
+     * @param include32Bit whether the 32-bit architecture of the same family also matches, such as 386 on amd64
      */
-    public int distance(OciPlatform image, boolean emulate) {
+    public int distance(OciPlatform image, boolean include32Bit) {
         if (!os.equals(image.os) || !versionMatches(image.version) || !featuresMatch(image.features)) {
             return UNUSABLE;
         }
-        List<String> usable = usable(emulate);
-        int place = usable.indexOf(image.architecture + "/" + image.variant);
-        return place < 0 ? UNUSABLE : place;
+        int rank = cpu().compatible(include32Bit).indexOf(image.cpu());
+        return rank < 0 ? UNUSABLE : rank;
     }
 
-    /** Returns the platforms whose programs run on this one, itself first. */
+    /** Returns the platforms whose images run on this one, itself first. */
     public List<OciPlatform> compatiblePlatforms() {
-        return usable(true).stream()
-                .map(each -> each.split("/", 2))
-                .map(parts -> new OciPlatform(os, parts[0], parts[1]))
+        return cpu().compatible(true).stream()
+                .map(each -> new OciPlatform(os, each.name(), each.variant()))
                 .toList();
     }
 
@@ -175,7 +153,7 @@ public record OciPlatform(String os, String architecture, String variant, String
         if (!os.equals("windows")) {
             return version.equals(other);
         }
-        // Windows runs what was made for its own build; the last part is only a patch.
+        // Windows runs images of its own build, whatever their revision.
         return build(version).equals(build(other));
     }
 
@@ -189,54 +167,11 @@ public record OciPlatform(String os, String architecture, String variant, String
         return features.isEmpty() || features.containsAll(needed);
     }
 
-    /** Returns architectures with their variants, the best first. */
-    private List<String> usable(boolean emulate) {
-        List<String> all = new ArrayList<>();
-        switch (architecture) {
-            case "amd64" -> {
-                for (int level = number(variant, 1); level > 1; level--) {
-                    all.add("amd64/v" + level);
-                }
-                all.add("amd64/");
-                if (emulate) {
-                    all.add("386/");
-                }
-            }
-            case "arm64" -> {
-                if (!variant.isEmpty()) {
-                    all.add("arm64/" + variant);
-                }
-                all.add("arm64/");
-                if (emulate) {
-                    addArm(all, 8);
-                }
-            }
-            case "arm" -> addArm(all, number(variant, 7));
-            default -> {
-                all.add(architecture + "/" + variant);
-                if (!variant.isEmpty()) {
-                    all.add(architecture + "/");
-                }
-            }
-        }
-        return all;
+    private CpuArchitecture cpu() {
+        return new CpuArchitecture(architecture, variant);
     }
 
-    private static void addArm(List<String> all, int newest) {
-        for (int level = newest; level >= 5; level--) {
-            all.add("arm/v" + level);
-        }
-    }
-
-    private static int number(String variant, int absent) {
-        try {
-            return variant.startsWith("v") ? Math.min(Integer.parseInt(variant.substring(1)), 9) : absent;
-        } catch (NumberFormatException e) {
-            return absent;
-        }
-    }
-
-    /** Returns the platform as people write it. */
+    /** Returns the form that {@link #parse} reads. */
     @Override
     public String toString() {
         return os + (version.isEmpty() ? "" : "(" + version + ")") + "/" + architecture

@@ -14,6 +14,7 @@ import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
 import io.skep.common.Digests;
 import io.skep.common.MediaTypes;
+import io.skep.common.ReferenceGrammar;
 import io.skep.control.access.RegistryNames;
 import io.skep.control.model.CommandException;
 import io.skep.image.RegistryStore;
@@ -64,9 +65,6 @@ public final class RegistryEndpoints {
     private static final Pattern RANGE = Pattern.compile("bytes=([0-9]{1,18})-([0-9]{0,18})");
     private static final Pattern CHUNK = Pattern.compile("(?:bytes )?([0-9]{1,18})-[0-9]{1,18}(?:/.*)?");
     private static final Pattern UPLOAD = Pattern.compile("[0-9a-f-]{36}");
-    private static final Pattern REPOSITORY =
-            Pattern.compile("[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*)*");
-    private static final Pattern TAG = Pattern.compile("\\w[\\w.-]{0,127}");
     private static final int REPOSITORY_LENGTH_MAX = 200;
 
     /** RFC 6838 allows 127 characters for the type and for the subtype. */
@@ -194,7 +192,7 @@ public final class RegistryEndpoints {
 
     private String repository(Call call) {
         String name = call.path("name");
-        if (name.length() > REPOSITORY_LENGTH_MAX || !REPOSITORY.matcher(name).matches()) {
+        if (name.length() > REPOSITORY_LENGTH_MAX || !ReferenceGrammar.isPath(name)) {
             throw new DistributionException(400, "NAME_INVALID", "invalid repository name \"" + name + "\"");
         }
         if (call.header(DistributionClient.REDIRECTED_HEADER) != null) {
@@ -383,9 +381,11 @@ public final class RegistryEndpoints {
                     "DIGEST_INVALID",
                     "digest mismatch: manifest uploaded as " + reference + " has digest " + digest);
         }
-        if (!reference.equals(digest) && !TAG.matcher(reference).matches()) {
+        if (!reference.equals(digest) && !ReferenceGrammar.isTag(reference)) {
             throw new DistributionException(
-                    400, "MANIFEST_INVALID", "invalid tag \"" + reference + "\": expected " + TAG);
+                    400,
+                    "MANIFEST_INVALID",
+                    "invalid tag \"" + reference + "\": expected " + ReferenceGrammar.TAG_SYNTAX);
         }
         ArtifactManifest document =
                 parse(Optional.ofNullable(call.header("Content-Type")).orElse(""), bytes);
@@ -581,9 +581,7 @@ public final class RegistryEndpoints {
         if (!call.query("mount").isEmpty()) {
             String digest = digest(call.query("mount"));
             String from = call.query("from");
-            if (REPOSITORY.matcher(from).matches()
-                    && permissions.mayRead(from)
-                    && store.mount(digest, from, repository)) {
+            if (ReferenceGrammar.isPath(from) && permissions.mayRead(from) && store.mount(digest, from, repository)) {
                 return stored(repository, digest);
             }
         }

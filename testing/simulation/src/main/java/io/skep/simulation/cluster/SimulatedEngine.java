@@ -4,7 +4,7 @@ import io.skep.agent.exec.ClusterNetworkConfig;
 import io.skep.agent.task.FileTaskStore;
 import io.skep.agent.task.MemoryTaskStore;
 import io.skep.agent.task.TaskStore;
-import io.skep.simulation.environment.TempDirectories;
+import io.skep.linux.AtomicFiles;
 import io.skep.simulation.workload.SimulatedImages;
 import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
@@ -172,7 +172,7 @@ final class SimulatedEngine {
         try {
             closeStore();
             if (folder != null) {
-                TempDirectories.delete(folder);
+                AtomicFiles.deleteTree(folder);
                 folder = null;
             }
         } catch (IOException e) {

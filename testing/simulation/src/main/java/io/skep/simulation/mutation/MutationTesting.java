@@ -2,11 +2,11 @@ package io.skep.simulation.mutation;
 
 import io.skep.agent.AgentCore;
 import io.skep.control.ControlLoop;
+import io.skep.linux.AtomicFiles;
 import io.skep.manager.ControlPlane;
 import io.skep.simulation.cluster.SimulatedCluster;
 import io.skep.simulation.cluster.SimulatedCluster.Result;
 import io.skep.simulation.environment.InvariantViolation;
-import io.skep.simulation.environment.TempDirectories;
 import io.skep.simulation.workload.Plan;
 import io.skep.store.Store;
 import java.io.IOException;
@@ -101,7 +101,7 @@ public final class MutationTesting {
             process.inputReader(StandardCharsets.UTF_8).lines().forEach(out);
             return process.waitFor();
         } finally {
-            TempDirectories.delete(folder);
+            AtomicFiles.deleteTree(folder);
         }
     }
 

@@ -1,6 +1,6 @@
 package io.skep.simulation.mutation;
 
-import io.skep.simulation.environment.TempDirectories;
+import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -116,7 +116,7 @@ public final class PlantedBugRunner {
                     .findFirst()
                     .orElse("");
         } finally {
-            TempDirectories.delete(folder);
+            AtomicFiles.deleteTree(folder);
         }
     }
 

@@ -1,4 +1,4 @@
-package io.skep.control.command;
+package io.skep.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("parser")
-class ImageReferenceValidationTest {
+class ReferenceGrammarTest {
     private static final String DIGEST = "sha256:" + "0a".repeat(32);
 
     @ParameterizedTest
@@ -34,8 +34,8 @@ class ImageReferenceValidationTest {
                 "app:latest"
             })
     void acceptsValidReferences(String name) {
-        assertThat(ImageReferenceValidation.isValid(name)).isTrue();
-        assertThat(ImageReferenceValidation.isValid(name + "@" + DIGEST)).isTrue();
+        assertThat(ReferenceGrammar.isValid(name)).isTrue();
+        assertThat(ReferenceGrammar.isValid(name + "@" + DIGEST)).isTrue();
     }
 
     @ParameterizedTest
@@ -60,33 +60,30 @@ class ImageReferenceValidationTest {
                 "nginx:1:2"
             })
     void rejectsInvalidReferences(String name) {
-        assertThat(ImageReferenceValidation.isValid(name)).isFalse();
+        assertThat(ReferenceGrammar.isValid(name)).isFalse();
     }
 
     @Test
     void rejectsImageIds() {
-        assertThat(ImageReferenceValidation.isValid("0a".repeat(32))).isFalse();
+        assertThat(ReferenceGrammar.isValid("0a".repeat(32))).isFalse();
     }
 
     @Test
     void handlesLongNamesQuickly() {
         assertTimeoutPreemptively(Duration.ofSeconds(60), () -> {
-            assertThat(ImageReferenceValidation.isValid("a".repeat(256))).isFalse();
-            assertThat(ImageReferenceValidation.isValid("a-".repeat(127) + "_")).isFalse();
-            assertThat(ImageReferenceValidation.isValid("a".repeat(1 << 20) + "!"))
-                    .isFalse();
-            assertThat(ImageReferenceValidation.isValid("a@" + "a-".repeat(1 << 20)))
-                    .isFalse();
-            assertThat(ImageReferenceValidation.isValid("a.".repeat(127) + "!/b"))
-                    .isFalse();
+            assertThat(ReferenceGrammar.isValid("a".repeat(256))).isFalse();
+            assertThat(ReferenceGrammar.isValid("a-".repeat(127) + "_")).isFalse();
+            assertThat(ReferenceGrammar.isValid("a".repeat(1 << 20) + "!")).isFalse();
+            assertThat(ReferenceGrammar.isValid("a@" + "a-".repeat(1 << 20))).isFalse();
+            assertThat(ReferenceGrammar.isValid("a.".repeat(127) + "!/b")).isFalse();
         });
     }
 
     @Property(seed = "1")
     void neverThrows(@ForAll("names") String text) {
-        boolean valid = ImageReferenceValidation.isValid(text);
+        boolean valid = ReferenceGrammar.isValid(text);
         if (text.indexOf('@') < 0) {
-            assertThat(ImageReferenceValidation.isValid(text + "@" + DIGEST)).isEqualTo(valid);
+            assertThat(ReferenceGrammar.isValid(text + "@" + DIGEST)).isEqualTo(valid);
         }
         if (valid) {
             assertThat(text).matches("[\\w.:/@\\[\\]-]+").doesNotContain("//").doesNotEndWith("/");

@@ -10,6 +10,8 @@ import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeRecord;
 import java.util.AbstractCollection;
 import java.util.Collection;
 import java.util.Iterator;
@@ -35,6 +37,8 @@ public final class ClusterState {
             ObjectTable.empty(Kind.SECRET),
             ObjectTable.empty(Kind.CONFIG),
             ObjectTable.empty(Kind.REGISTRY_IMAGE),
+            ObjectTable.empty(Kind.VOLUME),
+            HashTrie.empty(),
             HashTrie.empty(),
             HashTrie.empty(),
             CommandResultCache.empty());
@@ -48,10 +52,12 @@ public final class ClusterState {
     private final ObjectTable<Secret> secrets;
     private final ObjectTable<Config> configs;
     private final ObjectTable<RegistryImage> registryImages;
+    private final ObjectTable<VolumeRecord> volumes;
     /** The ids of the tasks of each service; the tasks themselves change more often than what they belong to. */
     private final HashTrie<HashTrie<String>> tasksByService;
 
     private final HashTrie<HashTrie<String>> tasksByNode;
+    private final HashTrie<HashTrie<String>> tasksByVolume;
     private final CommandResultCache outcomes;
 
     private ClusterState(
@@ -64,8 +70,10 @@ public final class ClusterState {
             ObjectTable<Secret> secrets,
             ObjectTable<Config> configs,
             ObjectTable<RegistryImage> registryImages,
+            ObjectTable<VolumeRecord> volumes,
             HashTrie<HashTrie<String>> tasksByService,
             HashTrie<HashTrie<String>> tasksByNode,
+            HashTrie<HashTrie<String>> tasksByVolume,
             CommandResultCache outcomes) {
         this.version = version;
         this.clusters = clusters;
@@ -76,8 +84,10 @@ public final class ClusterState {
         this.secrets = secrets;
         this.configs = configs;
         this.registryImages = registryImages;
+        this.volumes = volumes;
         this.tasksByService = tasksByService;
         this.tasksByNode = tasksByNode;
+        this.tasksByVolume = tasksByVolume;
         this.outcomes = outcomes;
     }
 
@@ -122,6 +132,16 @@ public final class ClusterState {
     /** Returns what the cluster's registry has: each tag, and each manifest by its digest. */
     public ObjectTable<RegistryImage> registryImages() {
         return registryImages;
+    }
+
+    /** Returns the records of pinned and shared volumes, by volume name. */
+    public ObjectTable<VolumeRecord> volumes() {
+        return volumes;
+    }
+
+    /** Returns the tasks that have a claim on a volume, including terminated ones, in no particular order. */
+    public Collection<Task> tasksOfVolume(String name) {
+        return tasks(tasksByVolume.get(name));
     }
 
     /** Returns the tasks of a service, in no particular order. */
@@ -190,6 +210,7 @@ public final class ClusterState {
                     case OBJECT_KIND_SECRET -> secrets;
                     case OBJECT_KIND_CONFIG -> configs;
                     case OBJECT_KIND_REGISTRY_IMAGE -> registryImages;
+                    case OBJECT_KIND_VOLUME -> volumes;
                     case OBJECT_KIND_UNKNOWN, UNRECOGNIZED ->
                         throw new IllegalArgumentException("no table for kind " + kind);
                 };
@@ -213,8 +234,10 @@ public final class ClusterState {
                 secrets.filteredBy(view),
                 configs.filteredBy(view),
                 registryImages.filteredBy(view),
+                volumes.filteredBy(view),
                 tasksByService,
                 tasksByNode,
+                tasksByVolume,
                 outcomes);
     }
 
@@ -224,6 +247,7 @@ public final class ClusterState {
                 object == null ? table(kind).without(id) : table(kind).with(object);
         HashTrie<HashTrie<String>> byService = tasksByService;
         HashTrie<HashTrie<String>> byNode = tasksByNode;
+        HashTrie<HashTrie<String>> byVolume = tasksByVolume;
         if (kind == Kind.TASK) {
             Task before = tasks.get(id);
             Task after = (Task) object;
@@ -234,6 +258,7 @@ public final class ClusterState {
                     after == null ? "" : after.getServiceId());
             byNode = reindex(
                     byNode, id, before == null ? "" : before.getNodeId(), after == null ? "" : after.getNodeId());
+            byVolume = reindexClaims(byVolume, id, claims(before), claims(after));
         }
         return new ClusterState(
                 version,
@@ -245,8 +270,10 @@ public final class ClusterState {
                 replaced(secrets, Kind.SECRET, kind, table),
                 replaced(configs, Kind.CONFIG, kind, table),
                 replaced(registryImages, Kind.REGISTRY_IMAGE, kind, table),
+                replaced(volumes, Kind.VOLUME, kind, table),
                 byService,
                 byNode,
+                byVolume,
                 outcomes);
     }
 
@@ -261,8 +288,10 @@ public final class ClusterState {
                 secrets,
                 configs,
                 registryImages,
+                volumes,
                 tasksByService,
                 tasksByNode,
+                tasksByVolume,
                 outcomes.with(requestId, result));
     }
 
@@ -277,8 +306,10 @@ public final class ClusterState {
                 secrets,
                 configs,
                 registryImages,
+                volumes,
                 tasksByService,
                 tasksByNode,
+                tasksByVolume,
                 outcomes);
     }
 
@@ -286,6 +317,25 @@ public final class ClusterState {
     private static <T extends Message> ObjectTable<T> replaced(
             ObjectTable<T> current, Kind<T> kind, Kind<?> changed, ObjectTable<?> changedTable) {
         return kind == changed ? (ObjectTable<T>) changedTable : current;
+    }
+
+    private static List<VolumeClaim> claims(@Nullable Task task) {
+        return task == null ? List.of() : task.getVolumeClaimsList();
+    }
+
+    private static HashTrie<HashTrie<String>> reindexClaims(
+            HashTrie<HashTrie<String>> index, String id, List<VolumeClaim> before, List<VolumeClaim> after) {
+        if ((before.isEmpty() && after.isEmpty()) || before.equals(after)) {
+            return index;
+        }
+        HashTrie<HashTrie<String>> result = index;
+        for (VolumeClaim claim : before) {
+            result = reindex(result, id, claim.getName(), "");
+        }
+        for (VolumeClaim claim : after) {
+            result = reindex(result, id, "", claim.getName());
+        }
+        return result;
     }
 
     private static HashTrie<HashTrie<String>> reindex(

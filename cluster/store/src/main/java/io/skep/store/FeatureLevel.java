@@ -20,8 +20,11 @@ public final class FeatureLevel {
     /** The first level that nodes report. */
     public static final int REPORTED = 3;
 
+    /** Pinned and shared volumes, their moves, and backups. */
+    public static final int VOLUMES = 4;
+
     /** The level of this release. */
-    public static final int CURRENT = REPORTED;
+    public static final int CURRENT = VOLUMES;
 
     private FeatureLevel() {}
 

@@ -12,6 +12,7 @@ import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -90,9 +91,19 @@ public final class Kind<T extends Message> {
             (image, meta) -> image.toBuilder().setMeta(meta).build(),
             image -> LogChange.newBuilder().setRegistryImage(image.toBuilder().clearMeta()));
 
+    /** Keyed by name. The name index is not used, because it ignores case and volume names do not. */
+    public static final Kind<VolumeRecord> VOLUME = new Kind<>(
+            ObjectKind.OBJECT_KIND_VOLUME,
+            "volume",
+            VolumeRecord::getName,
+            volume -> "",
+            VolumeRecord::getMeta,
+            (volume, meta) -> volume.toBuilder().setMeta(meta).build(),
+            volume -> LogChange.newBuilder().setVolume(volume.toBuilder().clearMeta()));
+
     /** All kinds, in the order in which a snapshot holds them: what is referred to comes first. */
     public static final List<Kind<?>> ALL =
-            List.of(CLUSTER, NODE, NETWORK, SECRET, CONFIG, SERVICE, TASK, REGISTRY_IMAGE);
+            List.of(CLUSTER, NODE, NETWORK, SECRET, CONFIG, SERVICE, TASK, REGISTRY_IMAGE, VOLUME);
 
     private final ObjectKind wire;
     private final String label;

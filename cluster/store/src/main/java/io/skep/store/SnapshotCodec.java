@@ -111,6 +111,7 @@ final class SnapshotCodec {
             case SECRET -> with(state, Kind.SECRET, change.getSecret(), object);
             case CONFIG -> with(state, Kind.CONFIG, change.getConfig(), object);
             case REGISTRY_IMAGE -> with(state, Kind.REGISTRY_IMAGE, change.getRegistryImage(), object);
+            case VOLUME -> with(state, Kind.VOLUME, change.getVolume(), object);
             case REMOVAL, FEATURE_LEVEL ->
                 throw new IOException("the snapshot contains a log change instead of an object");
             case KIND_NOT_SET -> {

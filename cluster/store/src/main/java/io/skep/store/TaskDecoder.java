@@ -138,6 +138,9 @@ final class TaskDecoder {
         if (rest.getVolumesCount() > 0) {
             task.clearVolumes().addAllVolumes(rest.getVolumesList());
         }
+        if (rest.getVolumeClaimsCount() > 0) {
+            task.clearVolumeClaims().addAllVolumeClaims(rest.getVolumeClaimsList());
+        }
     }
 
     private TaskStatus status(TaskStatus before, TaskChange task) {

@@ -203,6 +203,13 @@ final class TaskEncoder {
                 change.getRestBuilder().addAllVolumes(after.getVolumesList());
             }
         }
+        if (!after.getVolumeClaimsList().equals(before.getVolumeClaimsList())) {
+            if (after.getVolumeClaimsCount() == 0) {
+                change.addCleared(Task.VOLUME_CLAIMS_FIELD_NUMBER);
+            } else {
+                change.getRestBuilder().addAllVolumeClaims(after.getVolumeClaimsList());
+            }
+        }
     }
 
     private StatusChange status(TaskStatus before, TaskStatus after) {

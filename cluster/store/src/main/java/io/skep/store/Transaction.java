@@ -256,6 +256,7 @@ public final class Transaction {
                 case SECRET -> put(Kind.SECRET, change.getSecret());
                 case CONFIG -> put(Kind.CONFIG, change.getConfig());
                 case REGISTRY_IMAGE -> put(Kind.REGISTRY_IMAGE, change.getRegistryImage());
+                case VOLUME -> put(Kind.VOLUME, change.getVolume());
                 case REMOVAL ->
                     remove(
                             Kind.of(change.getRemoval().getKind()),

@@ -18,6 +18,8 @@ import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeSettings;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -114,6 +116,7 @@ public final class AuthorizedView implements ClusterState.View {
                                         < Role.OPERATOR_VALUE
                                 ? null
                                 : image;
+                    case VolumeRecord volume -> seesVolume(volume) ? volume : null;
                     default -> null;
                 };
     }
@@ -123,11 +126,18 @@ public final class AuthorizedView implements ClusterState.View {
                 .setId(cluster.getId())
                 .setMeta(cluster.getMeta())
                 .setRegistry(cluster.getRegistry())
+                .setVolumes(VolumeSettings.newBuilder()
+                        .setPolicy(cluster.getVolumes().getPolicy()))
                 .setSpec(ClusterSpec.newBuilder()
                         .setAnnotations(cluster.getSpec().getAnnotations())
                         .setOrchestration(cluster.getSpec().getOrchestration())
                         .setTaskDefaults(cluster.getSpec().getTaskDefaults()))
                 .build();
+    }
+
+    private boolean seesVolume(VolumeRecord volume) {
+        return rights.roleFor(volume) != Role.NONE
+                || whole.tasksOfVolume(volume.getName()).stream().anyMatch(task -> roleFor(task) != Role.NONE);
     }
 
     private boolean seesNetwork(Network network) {

@@ -12,6 +12,7 @@ import io.skep.wire.Network;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -117,6 +118,11 @@ public final class CallerPermissions {
     public Role roleForRepository(String repository) {
         int slash = repository.indexOf('/');
         return roleFor(slash < 0 ? Map.of() : Map.of(STACK_LABEL, repository.substring(0, slash)));
+    }
+
+    /** Returns the role over a pinned or shared volume, which is that over its stack. */
+    public Role roleFor(VolumeRecord volume) {
+        return volume.getStack().isEmpty() ? roleFor(Map.of()) : roleForStack(volume.getStack());
     }
 
     /** Returns the role over a whole stack, which is what gives its names and volumes. */

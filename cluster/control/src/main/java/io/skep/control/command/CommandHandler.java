@@ -24,6 +24,7 @@ public final class CommandHandler {
     private final CertificateCommands certificates;
     private final AccessCommands access = new AccessCommands();
     private final RegistryCommands registry = new RegistryCommands();
+    private final VolumeCommands volumes;
     private final TaskStatusCommands reports = new TaskStatusCommands();
 
     public CommandHandler(IdSource ids, NodeLiveness liveness, Supplier<List<Member>> members) {
@@ -35,6 +36,7 @@ public final class CommandHandler {
         cluster = new ClusterCommands(ids, networks);
         data = new SecretConfigCommands(ids);
         certificates = new CertificateCommands(ids);
+        volumes = new VolumeCommands(ids);
     }
 
     /**
@@ -80,6 +82,7 @@ public final class CommandHandler {
             case INIT_CLUSTER -> cluster.init(transaction, command.getInitCluster());
             case UPDATE_ACCESS -> access.update(transaction, command);
             case UPDATE_REGISTRY -> registry.update(transaction, command.getUpdateRegistry());
+            case UPDATE_VOLUME -> volumes.update(transaction, now, command.getUpdateVolume());
             case KIND_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,

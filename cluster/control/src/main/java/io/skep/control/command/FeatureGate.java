@@ -4,6 +4,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
@@ -14,8 +15,11 @@ import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateRegistry;
+import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeSettings;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -116,9 +120,10 @@ public final class FeatureGate {
             case UPDATE_REGISTRY -> of(command.getUpdateRegistry());
             case UPDATE_CLUSTER ->
                 of(state.cluster(), command.getUpdateCluster().getSpec().getCaConfig());
-            case CREATE_SERVICE,
-                    UPDATE_SERVICE,
-                    REMOVE_SERVICE,
+            case UPDATE_VOLUME -> of(command.getUpdateVolume());
+            case CREATE_SERVICE -> of(command.getCreateService().getSpec());
+            case UPDATE_SERVICE -> of(command.getUpdateService().getSpec());
+            case REMOVE_SERVICE,
                     UPDATE_NODE,
                     REMOVE_NODE,
                     CREATE_NETWORK,
@@ -152,6 +157,18 @@ public final class FeatureGate {
         }
         return change.getEnabled() || change.hasGrant()
                 ? new Feature("access control", FeatureLevel.ACCESS_AND_REGISTRY)
+                : null;
+    }
+
+    private static @Nullable Feature of(UpdateVolume change) {
+        return change.getPolicy() == VolumeSettings.Policy.PINNED || change.hasAdopt()
+                ? new Feature("pinning volumes", FeatureLevel.VOLUMES)
+                : null;
+    }
+
+    private static @Nullable Feature of(ServiceSpec spec) {
+        return spec.getTask().getContainer().getMountsList().stream().anyMatch(NamedMount::asksForRecord)
+                ? new Feature("the volume label " + NamedMount.LABEL, FeatureLevel.VOLUMES)
                 : null;
     }
 

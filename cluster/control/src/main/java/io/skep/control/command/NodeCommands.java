@@ -12,6 +12,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
@@ -166,6 +167,13 @@ final class NodeCommands {
         }
         if (!request.getForce() && node.getStatus().getState() == NodeStatus.State.READY) {
             throw new CommandException(Code.FAILED_PRECONDITION, "node " + id + " is not down and can't be removed");
+        }
+        List<String> owned = request.getForce() ? List.of() : VolumeRecords.pinnedTo(state, id);
+        if (!owned.isEmpty()) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "node " + id + " has the data of " + owned.size() + " pinned volume(s), such as " + owned.getFirst()
+                            + "; move, restore or release them first (see \"skep volume ls\"), or use --force");
         }
         blacklist(transaction, node, now);
         for (Task task : state.tasksOfNode(id)) {

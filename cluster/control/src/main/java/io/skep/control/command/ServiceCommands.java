@@ -6,6 +6,7 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.VolumeLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -153,6 +154,7 @@ final class ServiceCommands {
     private static ServiceSpec checked(ClusterState state, String serviceId, ServiceSpec given) {
         ServiceSpec spec = withDefaults(given);
         ServiceValidation.check(spec);
+        VolumeLabels.check(spec);
         ServiceSpec resolved = withNetworkIds(state, spec);
         checkPorts(state, serviceId, resolved.getEndpoint());
         if (Lookups.hasIngressPorts(resolved.getEndpoint()) && Lookups.ingress(state) == null) {

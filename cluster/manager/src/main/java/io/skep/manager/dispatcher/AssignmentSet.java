@@ -205,7 +205,8 @@ public final class AssignmentSet {
                 && one.getAssignedGenericResourcesList().equals(other.getAssignedGenericResourcesList())
                 && one.hasJobIteration() == other.hasJobIteration()
                 && one.getJobIteration().equals(other.getJobIteration())
-                && one.getVolumesList().equals(other.getVolumesList());
+                && one.getVolumesList().equals(other.getVolumesList())
+                && one.getVolumeClaimsList().equals(other.getVolumeClaimsList());
     }
 
     private static AssignmentChange change(AssignmentAction action, Assignment.Builder assignment) {

@@ -1,0 +1,117 @@
+package io.skep.control.command;
+
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.CommandResults;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Lookups;
+import io.skep.control.volume.VolumeAdoption;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
+import io.skep.wire.CommandResult;
+import io.skep.wire.Node;
+import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeSettings;
+import java.time.Instant;
+
+/** Handles the commands that set the volume policy, and that release, adopt and remove volumes. */
+final class VolumeCommands {
+    private final IdSource ids;
+
+    VolumeCommands(IdSource ids) {
+        this.ids = ids;
+    }
+
+    CommandResult update(Transaction transaction, Instant now, UpdateVolume command) {
+        switch (command.getChangeCase()) {
+            case POLICY -> setPolicy(transaction, command.getPolicy());
+            case RELEASE -> release(transaction, now, command);
+            case ADOPT -> adopt(transaction, now, command);
+            case REMOVE -> {
+                VolumeRecords.requireUnused(
+                        transaction.state(),
+                        require(transaction.state(), command).getName());
+                transaction.remove(Kind.VOLUME, command.getName());
+            }
+            case REMOVE_COPY -> removeCopy(transaction, command);
+            case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
+        }
+        return CommandResults.ofId(command.getName());
+    }
+
+    private static void setPolicy(Transaction transaction, VolumeSettings.Policy policy) {
+        if (policy == VolumeSettings.Policy.UNRECOGNIZED) {
+            throw Lookups.invalidArgument();
+        }
+        Cluster cluster = Lookups.requireCluster(transaction.state());
+        if (cluster.getVolumes().getPolicy() != policy) {
+            Cluster.Builder changed = cluster.toBuilder();
+            changed.getVolumesBuilder().setPolicy(policy);
+            transaction.put(Kind.CLUSTER, changed.build());
+        }
+    }
+
+    private static void release(Transaction transaction, Instant now, UpdateVolume command) {
+        VolumeRecord volume = require(transaction.state(), command);
+        if (volume.getNodeId().isEmpty() && !volume.getAmbiguous()) {
+            return;
+        }
+        VolumeRecord released = VolumeRecords.released(transaction.state(), volume, now);
+        transaction.put(
+                Kind.VOLUME,
+                command.getRelease().getMissingOn().equals(volume.getNodeId())
+                        ? VolumeRecords.withoutCopy(released, volume.getNodeId())
+                        : released);
+    }
+
+    private void adopt(Transaction transaction, Instant now, UpdateVolume command) {
+        ClusterState state = transaction.state();
+        Node node = Lookups.require(state, Kind.NODE, command.getAdopt().getNodeId());
+        if (command.getName().isEmpty()) {
+            throw Lookups.invalidArgument();
+        }
+        if (state.volumes().get(command.getName()) == null) {
+            VolumeAdoption.adoptChosen(
+                    transaction,
+                    now,
+                    VolumeRecord.newBuilder()
+                            .setName(command.getName())
+                            .setUid(ids.nextId())
+                            .setGeneration(1)
+                            .setNodeId(node.getId())
+                            .setNodeName(DisplayFormat.name(node))
+                            .setData(VolumeRecord.Data.ADOPTED));
+            return;
+        }
+        VolumeRecord volume = require(state, command);
+        // Confirming the owner of an ambiguous volume restarts no task.
+        transaction.put(
+                Kind.VOLUME,
+                volume.getAmbiguous() && volume.getNodeId().equals(node.getId())
+                        ? volume.toBuilder().clearAmbiguous().build()
+                        : VolumeRecords.withOwner(state, volume, node, now));
+    }
+
+    private static void removeCopy(Transaction transaction, UpdateVolume command) {
+        VolumeRecord volume = require(transaction.state(), command);
+        String nodeId = command.getRemoveCopy().getNodeId();
+        if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
+            transaction.put(Kind.VOLUME, VolumeRecords.withoutCopy(volume, nodeId));
+        }
+    }
+
+    private static VolumeRecord require(ClusterState state, UpdateVolume command) {
+        VolumeRecord volume = state.volumes().get(command.getName());
+        if (volume == null) {
+            throw new CommandException(
+                    Code.NOT_FOUND, "volume " + command.getName() + " is not pinned; see \"skep volume ls\"");
+        }
+        VolumeRecords.requireNotHeld(volume);
+        return volume;
+    }
+}

@@ -1,0 +1,129 @@
+package io.skep.control.volume;
+
+import io.skep.common.EngineException;
+import io.skep.common.TemplateContext;
+import io.skep.wire.Annotations;
+import io.skep.wire.Driver;
+import io.skep.wire.Mount;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A mount of a local named volume whose name is the same on every node and for every task of a slot. Only these can be
+ * pinned.
+ *
+ * @param name the volume's name, with its templates expanded
+ * @param perSlot whether each slot has its own volume
+ */
+public record NamedMount(String name, boolean perSlot, Mount mount) {
+    /** The volume label that overrides the cluster's volume policy. */
+    public static final String LABEL = "io.skep.volume";
+
+    public static final String PINNED = "pinned";
+    public static final String EPHEMERAL = "ephemeral";
+
+    /** Returns the mounts of a task. */
+    public static List<NamedMount> of(Task task) {
+        return of(task.getSpec(), task.getServiceId(), task.getServiceAnnotations(), task.getSlot());
+    }
+
+    /** Returns the mounts that a service's current spec gives a slot. */
+    public static List<NamedMount> of(Service service, long slot) {
+        return of(
+                service.getSpec().getTask(), service.getId(), service.getSpec().getAnnotations(), slot);
+    }
+
+    private static List<NamedMount> of(TaskSpec spec, String serviceId, Annotations service, long slot) {
+        if (spec.getContainer().getMountsCount() == 0) {
+            return List.of();
+        }
+        List<NamedMount> found = new ArrayList<>();
+        for (Mount mount : spec.getContainer().getMountsList()) {
+            NamedMount named = of(mount, serviceId, service, slot);
+            if (named != null) {
+                found.add(named);
+            }
+        }
+        return found;
+    }
+
+    static @Nullable NamedMount of(Mount mount, String serviceId, Annotations service, long slot) {
+        String source = mount.getSource();
+        if (mount.getType() != Mount.Type.VOLUME || source.isEmpty() || !isLocal(mount)) {
+            return null;
+        }
+        if (!source.contains("{{")) {
+            return new NamedMount(source, false, mount);
+        }
+        try {
+            // Comparing expansions also covers templates that reach a field through variables or functions.
+            String name = expand(source, serviceId, service, slot, "a");
+            return name.isEmpty() || !name.equals(expand(source, serviceId, service, slot, "bb"))
+                    ? null
+                    : new NamedMount(name, !name.equals(expand(source, serviceId, service, slot + 1, "a")), mount);
+        } catch (EngineException e) {
+            // The node rejects the task with this error.
+            return null;
+        }
+    }
+
+    private static String expand(String source, String serviceId, Annotations service, long slot, String varying) {
+        return new TemplateContext(
+                        serviceId,
+                        service.getName(),
+                        service.getLabelsMap(),
+                        varying,
+                        varying,
+                        varying,
+                        varying,
+                        varying,
+                        varying,
+                        slot == 0 ? varying : Long.toUnsignedString(slot))
+                .expand("mounts", source, Map.of());
+    }
+
+    /** Returns whether the data is in the node's own volume directory, and not with a plugin or on another device. */
+    static boolean isLocal(Mount mount) {
+        Driver driver = mount.getVolumeOptions().getDriverConfig();
+        return (driver.getName().isEmpty() || driver.getName().equals("local")) && !driver.containsOptions("device");
+    }
+
+    /** Returns whether a mount's label asks for a volume record, whatever the policy. */
+    public static boolean asksForRecord(Mount mount) {
+        return label(mount).equals(PINNED);
+    }
+
+    static String label(Mount mount) {
+        return mount.getVolumeOptions().getLabelsOrDefault(LABEL, "");
+    }
+
+    public boolean isEphemeral() {
+        return label(mount).equals(EPHEMERAL);
+    }
+
+    public boolean isWriter() {
+        return !mount.getReadonly();
+    }
+
+    /** Returns whether several tasks of a service write to this volume at the same time. */
+    boolean hasSeveralWriters(ServiceSpec spec) {
+        return isWriter()
+                && switch (spec.getModeCase()) {
+                    case REPLICATED -> !perSlot && spec.getReplicated().getReplicas() > 1;
+                    case REPLICATED_JOB -> !perSlot && spec.getReplicatedJob().getMaxConcurrent() > 1;
+                    case GLOBAL, GLOBAL_JOB -> true;
+                    case MODE_NOT_SET -> false;
+                };
+    }
+
+    /** Returns whether the policy {@code pinned} applies to this mount of a service. */
+    public boolean followsPolicy(ServiceSpec spec) {
+        return label(mount).isEmpty() && isWriter() && !hasSeveralWriters(spec);
+    }
+}

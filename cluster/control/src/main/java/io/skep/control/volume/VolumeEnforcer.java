@@ -1,0 +1,155 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.Loop;
+import io.skep.control.model.TaskStates;
+import io.skep.control.orchestrator.TaskReplacer;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeRecord;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stops the tasks that must not use a volume any longer, and records when a volume has data.
+ *
+ * <p>A task is replaced when its volume is held, or has another generation or owner. A writer is also stopped as soon
+ * as its slot has a successor, so an update is stop-first whatever its configuration.
+ *
+ * <p>It ignores the transaction's budget, because the scheduler must not get ahead of it. Its changes are bounded by
+ * the tasks of the volumes that changed.
+ */
+public final class VolumeEnforcer implements Loop {
+    private final TaskReplacer replacer;
+    private final Set<String> volumesToCheck = new LinkedHashSet<>();
+    /** Each slot is identified by one of its tasks. */
+    private final Set<String> slotsToCheck = new LinkedHashSet<>();
+
+    private final Set<String> startedTasks = new LinkedHashSet<>();
+    private final Set<String> removedNodes = new LinkedHashSet<>();
+
+    public VolumeEnforcer(ClusterState state, TaskReplacer replacer) {
+        this.replacer = replacer;
+        state.volumes().values().forEach(volume -> volumesToCheck.add(volume.getName()));
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        if (state.volumes().size() == 0) {
+            return;
+        }
+        switch (event.after()) {
+            case VolumeRecord volume -> volumesToCheck.add(volume.getName());
+            case Task task -> {
+                if (event.before() instanceof Task before
+                        ? task.getVolumeClaimsCount() > before.getVolumeClaimsCount()
+                        : task.getSpec().getContainer().getMountsCount() > 0) {
+                    slotsToCheck.add(task.getId());
+                }
+                if (task.getVolumeClaimsCount() > 0 && hasRun(task)) {
+                    startedTasks.add(task.getId());
+                }
+            }
+            case null -> {
+                if (event.kind() == Kind.NODE) {
+                    removedNodes.add(event.id());
+                }
+            }
+            default -> {}
+        }
+    }
+
+    /** Returns whether a task's container was started, so that its volumes exist. */
+    static boolean hasRun(Task task) {
+        return switch (task.getStatus().getState()) {
+            case RUNNING, COMPLETE -> true;
+            case FAILED -> task.getStatus().getContainer().getExitCode() != 0;
+            default -> false;
+        };
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        removedNodes.forEach(nodeId -> forgetCopies(transaction, nodeId));
+        removedNodes.clear();
+        startedTasks.forEach(taskId -> establish(transaction, taskId));
+        startedTasks.clear();
+        slotsToCheck.forEach(taskId -> stopPredecessors(transaction, taskId));
+        slotsToCheck.clear();
+        volumesToCheck.forEach(name -> evict(transaction, now, name));
+        volumesToCheck.clear();
+    }
+
+    private static void forgetCopies(Transaction transaction, String nodeId) {
+        for (VolumeRecord volume : transaction.state().volumes().values()) {
+            if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
+                transaction.put(Kind.VOLUME, VolumeRecords.withoutCopy(volume, nodeId));
+            }
+        }
+    }
+
+    private static void establish(Transaction transaction, String taskId) {
+        Task task = transaction.state().tasks().get(taskId);
+        if (task == null) {
+            return;
+        }
+        for (VolumeClaim claim : task.getVolumeClaimsList()) {
+            VolumeRecord volume = transaction.state().volumes().get(claim.getName());
+            if (volume != null
+                    && volume.getData() != VolumeRecord.Data.ESTABLISHED
+                    && VolumeRecords.isCurrent(volume, task)) {
+                transaction.put(
+                        Kind.VOLUME,
+                        volume.toBuilder()
+                                .setData(VolumeRecord.Data.ESTABLISHED)
+                                .build());
+            }
+        }
+    }
+
+    private void stopPredecessors(Transaction transaction, String taskId) {
+        ClusterState state = transaction.state();
+        Task task = state.tasks().get(taskId);
+        List<Task> slot = task == null ? List.of() : replacer.desiredInSlot(state, task);
+        if (slot.size() < 2) {
+            return;
+        }
+        List<String> needed = VolumePlacement.of(state, slot.getLast()).volumes().stream()
+                .map(VolumeRecord::getName)
+                .toList();
+        for (Task older : slot.subList(0, slot.size() - 1)) {
+            if (!TaskStates.isTerminal(older)
+                    && NamedMount.of(older).stream()
+                            .anyMatch(mount -> mount.isWriter() && needed.contains(mount.name()))) {
+                TaskStates.raiseDesiredState(transaction, older, TaskState.SHUTDOWN);
+            }
+        }
+    }
+
+    private void evict(Transaction transaction, Instant now, String name) {
+        VolumeRecord volume = transaction.state().volumes().get(name);
+        // Until an administrator has chosen a copy, the tasks keep theirs.
+        if (volume == null || (volume.getAmbiguous() && volume.getNodeId().isEmpty() && !volume.hasHold())) {
+            return;
+        }
+        List<Task> evicted = VolumeRecords.activeTasks(transaction.state(), name).stream()
+                .filter(task ->
+                        TaskStates.isDesired(task) && (volume.hasHold() || !VolumeRecords.isCurrent(volume, task)))
+                .sorted(Comparator.comparing(Task::getId))
+                .toList();
+        evicted.forEach(task -> replacer.replace(transaction, now, task));
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return null;
+    }
+}

@@ -1,0 +1,58 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.wire.Mount;
+import io.skep.wire.ServiceSpec;
+
+/** Validates the label {@value NamedMount#LABEL} in a service spec. */
+public final class VolumeLabels {
+    private VolumeLabels() {}
+
+    /**
+     * Checks the labels of all mounts.
+     *
+     * @throws CommandException if a value is unknown, or the volume cannot be pinned
+     */
+    public static void check(ServiceSpec spec) {
+        for (Mount mount : spec.getTask().getContainer().getMountsList()) {
+            if (!mount.getVolumeOptions().containsLabels(NamedMount.LABEL)) {
+                continue;
+            }
+            String value = NamedMount.label(mount);
+            switch (value) {
+                case NamedMount.EPHEMERAL -> {}
+                case NamedMount.PINNED -> checkPinnable(spec, mount);
+                default ->
+                    throw invalid(
+                            mount,
+                            "invalid value \"" + value + "\" for label " + NamedMount.LABEL
+                                    + ": use pinned or ephemeral");
+            }
+        }
+    }
+
+    private static void checkPinnable(ServiceSpec spec, Mount mount) {
+        if (mount.getType() != Mount.Type.VOLUME || mount.getSource().isEmpty()) {
+            throw invalid(mount, "only a named volume can be pinned; set its source");
+        }
+        if (!NamedMount.isLocal(mount)) {
+            throw invalid(
+                    mount,
+                    "a volume with a driver or a device cannot be pinned, because Skep does not know where its data"
+                            + " is; remove the label, and use a constraint if only one node can reach the data");
+        }
+        boolean global = spec.hasGlobal() || spec.hasGlobalJob();
+        if (NamedMount.of(mount, "id", spec.getAnnotations(), global ? 0 : 1) == null) {
+            throw invalid(
+                    mount,
+                    "a volume whose name differs by node or by task cannot be pinned; use a fixed name, or"
+                            + " {{.Task.Slot}} in a replicated service");
+        }
+    }
+
+    private static CommandException invalid(Mount mount, String reason) {
+        return new CommandException(
+                Code.INVALID_ARGUMENT, "invalid mount config for \"" + mount.getTarget() + "\": " + reason);
+    }
+}

@@ -1,0 +1,192 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides where a pending task's volumes let it run, and words the reasons that {@code docker service ps} shows.
+ *
+ * <p>A task follows the record of every volume that it mounts, whatever its own labels, mode and replica count.
+ */
+public final class VolumePlacement {
+    private final ClusterState state;
+    private final Task task;
+    private final List<NamedMount> mounts;
+    private final List<VolumeRecord> volumes = new ArrayList<>();
+
+    private VolumePlacement(ClusterState state, Task task) {
+        this.state = state;
+        this.task = task;
+        this.mounts = state.volumes().size() == 0 ? List.of() : NamedMount.of(task);
+        for (NamedMount mount : mounts) {
+            VolumeRecord volume = state.volumes().get(mount.name());
+            if (volume != null && !volumes.contains(volume)) {
+                volumes.add(volume);
+            }
+        }
+    }
+
+    public static VolumePlacement of(ClusterState state, Task task) {
+        return new VolumePlacement(state, task);
+    }
+
+    /** Returns whether a volume record may apply to a task or to another slot of its service. */
+    public static boolean mayApply(ClusterState state, Task task) {
+        if (state.volumes().size() == 0 || task.getSpec().getContainer().getMountsCount() == 0) {
+            return false;
+        }
+        // Slot 0 of a job has no volume of its own, but the other slots do.
+        Task sample = task.getSlot() == 0 ? task.toBuilder().setSlot(1).build() : task;
+        return NamedMount.of(sample).stream()
+                .anyMatch(mount -> mount.perSlot() || state.volumes().get(mount.name()) != null);
+    }
+
+    /** Returns the records of the task's volumes. */
+    public List<VolumeRecord> volumes() {
+        return List.copyOf(volumes);
+    }
+
+    /** Returns the node that the task must run on, or the empty string if none of its volumes has an owner. */
+    public String ownerId() {
+        VolumeRecord owned = owned();
+        return owned == null ? "" : owned.getNodeId();
+    }
+
+    private @Nullable VolumeRecord owned() {
+        for (VolumeRecord volume : volumes) {
+            if (!volume.getNodeId().isEmpty()) {
+                return volume;
+            }
+        }
+        return null;
+    }
+
+    /** Returns why the volumes keep the task pending, whatever the scheduler's filters say, or null. */
+    public @Nullable String obstacle() {
+        for (VolumeRecord volume : volumes) {
+            String obstacle = obstacle(volume);
+            if (obstacle != null) {
+                return obstacle;
+            }
+        }
+        String nodeId = task.getNodeId().isEmpty() ? ownerId() : task.getNodeId();
+        return nodeId.isEmpty() ? null : exclusion(nodeId);
+    }
+
+    private @Nullable String obstacle(VolumeRecord volume) {
+        String name = volume.getName();
+        if (volume.hasHold()) {
+            return "volume " + name + " is held: " + volume.getHold().getReason();
+        }
+        if (volume.getNodeId().isEmpty()) {
+            return volume.getAmbiguous()
+                    ? "volume " + name + " exists on several nodes ("
+                            + String.join(", ", VolumeRecords.holderNames(state, volume))
+                            + "); choose one with \"skep volume adopt " + name + " --node NODE\""
+                    : null;
+        }
+        VolumeRecord first = Objects.requireNonNull(owned());
+        if (!first.getNodeId().equals(volume.getNodeId())) {
+            return pinned(first) + ", but " + pinned(volume) + "; move one of them with \"skep volume move\"";
+        }
+        if (!task.getNodeId().isEmpty() && !task.getNodeId().equals(volume.getNodeId())) {
+            return pinned(volume) + "; constrain this global service to that node, or use another volume name";
+        }
+        Node owner = state.nodes().get(volume.getNodeId());
+        if (owner == null) {
+            return pinned(volume) + ", which was removed from the swarm; restore a backup, or " + release(volume);
+        }
+        if (owner.getStatus().getState() != NodeStatus.State.READY) {
+            return pinned(volume) + ", which is down; wait for the node, restore a backup, or " + release(volume);
+        }
+        if (owner.getSpec().getAvailability() != Availability.ACTIVE) {
+            return pinned(volume) + ", which is "
+                    + (owner.getSpec().getAvailability() == Availability.DRAIN ? "drained" : "paused")
+                    + "; activate the node, move the volume, or " + release(volume);
+        }
+        return null;
+    }
+
+    /** Returns why the task cannot start on a node that no other node's ownership rules out, or null. */
+    public @Nullable String exclusion(String nodeId) {
+        for (VolumeRecord volume : volumes) {
+            String name = volume.getName();
+            if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
+                String node = VolumeRecords.nodeName(state, nodeId);
+                String arguments = name + " --node " + DisplayFormat.shellQuote(node);
+                return "node " + node + " has a stale copy of volume " + name + "; delete it with \"skep volume rm "
+                        + arguments + "\", or use it with \"skep volume adopt " + arguments + "\"";
+            }
+        }
+        for (VolumeRecord volume : volumes) {
+            for (Task other : state.tasksOfVolume(volume.getName())) {
+                if (isOutgoingWriter(volume, other, nodeId)) {
+                    return "volume " + volume.getName() + " is still in use by a task that is shutting down";
+                }
+            }
+        }
+        return null;
+    }
+
+    /** A writer on a node that is down may still run, but only on the copy there. */
+    private boolean isOutgoingWriter(VolumeRecord volume, Task other, String nodeId) {
+        VolumeClaim claim = VolumeRecords.claim(other, volume.getName());
+        return claim != null
+                && claim.getWriter()
+                && !TaskStates.isTerminal(other)
+                && (!TaskStates.isDesired(other) || !VolumeRecords.isCurrent(volume, other) || isOfSameSlot(other))
+                && (other.getNodeId().equals(nodeId) || !TaskStates.isStopped(state, other));
+    }
+
+    private boolean isOfSameSlot(Task other) {
+        return other.getServiceId().equals(task.getServiceId()) && other.getSlot() == task.getSlot();
+    }
+
+    /** Returns the message for a task whose volume's owner fails one of the scheduler's filters. */
+    public String ownerRejected(String reason) {
+        VolumeRecord volume = Objects.requireNonNull(owned());
+        return pinned(volume) + ", which cannot run this task (" + reason
+                + "); change the service or the node, move the volume, or " + release(volume);
+    }
+
+    private String pinned(VolumeRecord volume) {
+        return "volume " + volume.getName() + " is pinned to node " + VolumeRecords.ownerName(state, volume);
+    }
+
+    private static String release(VolumeRecord volume) {
+        return "start empty with \"skep volume release " + volume.getName() + "\"";
+    }
+
+    /** Makes a node the owner of the volumes that have none, and returns the task with its claims. */
+    public Task claim(Transaction transaction, Task pending, String nodeId) {
+        if (volumes.isEmpty()) {
+            return pending;
+        }
+        Task.Builder claiming = pending.toBuilder().clearVolumeClaims();
+        for (VolumeRecord volume : volumes) {
+            if (volume.getNodeId().isEmpty()) {
+                transaction.put(
+                        Kind.VOLUME,
+                        volume.toBuilder()
+                                .setNodeId(nodeId)
+                                .setNodeName(VolumeRecords.nodeName(state, nodeId))
+                                .build());
+            }
+            claiming.addVolumeClaims(VolumeRecords.newClaim(volume, mounts));
+        }
+        return claiming.build();
+    }
+}

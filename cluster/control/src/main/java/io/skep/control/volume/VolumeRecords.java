@@ -1,0 +1,213 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.wire.Cluster;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.StaleCopy;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeSettings;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queries and changes volume records.
+ *
+ * <p>To replace or move a volume's data: set the record's hold, wait until {@link #activeTasks} is empty, copy the
+ * data, then write {@link #withOwner} and clear the hold in one transaction. {@link VolumeEnforcer} stops the tasks,
+ * and the scheduler assigns their replacements.
+ */
+public final class VolumeRecords {
+    private VolumeRecords() {}
+
+    public static VolumeSettings settings(ClusterState state) {
+        Cluster cluster = state.cluster();
+        return cluster == null ? VolumeSettings.getDefaultInstance() : cluster.getVolumes();
+    }
+
+    /**
+     * Returns the next generation of a volume, whose data is the copy that a node has now. The previous owner's copy
+     * becomes stale.
+     */
+    public static VolumeRecord withOwner(ClusterState state, VolumeRecord volume, Node owner, Instant now) {
+        VolumeRecord next = released(state, volume, now);
+        return withoutCopy(next, owner.getId()).toBuilder()
+                .setNodeId(owner.getId())
+                .setNodeName(DisplayFormat.name(owner))
+                .setData(VolumeRecord.Data.ADOPTED)
+                .build();
+    }
+
+    /** Returns the next generation of a volume, without owner and data. The previous owner's copy becomes stale. */
+    public static VolumeRecord released(ClusterState state, VolumeRecord volume, Instant now) {
+        VolumeRecord.Builder next = volume.toBuilder()
+                .clearNodeId()
+                .clearNodeName()
+                .clearAmbiguous()
+                .setData(VolumeRecord.Data.NEW)
+                .setGeneration(volume.getGeneration() + 1);
+        if (state.nodes().get(volume.getNodeId()) != null) {
+            next.addStaleCopies(StaleCopy.newBuilder()
+                    .setNodeId(volume.getNodeId())
+                    .setGeneration(volume.getGeneration())
+                    .setSince(ProtoTimes.timestamp(now)));
+        }
+        return next.build();
+    }
+
+    /** Returns a record without the stale copy on a node. */
+    public static VolumeRecord withoutCopy(VolumeRecord volume, String nodeId) {
+        List<StaleCopy> left = volume.getStaleCopiesList().stream()
+                .filter(copy -> !copy.getNodeId().equals(nodeId))
+                .toList();
+        return volume.toBuilder()
+                .clearStaleCopies()
+                .addAllStaleCopies(left)
+                .setAmbiguous(volume.getAmbiguous() && !left.isEmpty())
+                .build();
+    }
+
+    public static boolean hasStaleCopy(VolumeRecord volume, String nodeId) {
+        return volume.getStaleCopiesList().stream()
+                .anyMatch(copy -> copy.getNodeId().equals(nodeId));
+    }
+
+    /** Returns the tasks that may still have a volume mounted: all that their nodes have not reported as terminated. */
+    public static List<Task> activeTasks(ClusterState state, String name) {
+        return state.tasksOfVolume(name).stream()
+                .filter(task -> !TaskStates.isTerminal(task))
+                .toList();
+    }
+
+    /** Returns a task's claim on a volume, or null. */
+    public static @Nullable VolumeClaim claim(Task task, String name) {
+        for (VolumeClaim claim : task.getVolumeClaimsList()) {
+            if (claim.getName().equals(name)) {
+                return claim;
+            }
+        }
+        return null;
+    }
+
+    static VolumeClaim newClaim(VolumeRecord volume, List<NamedMount> mounts) {
+        return VolumeClaim.newBuilder()
+                .setName(volume.getName())
+                .setUid(volume.getUid())
+                .setGeneration(volume.getGeneration())
+                .setKind(volume.getKind())
+                .setData(volume.getData())
+                .setWriter(mounts.stream().anyMatch(mount -> mount.name().equals(volume.getName()) && mount.isWriter()))
+                .build();
+    }
+
+    /** Returns whether a task uses the current generation of a volume, on its owner. */
+    public static boolean isCurrent(VolumeRecord volume, Task task) {
+        VolumeClaim claim = claim(task, volume.getName());
+        return claim != null
+                && claim.getUid().equals(volume.getUid())
+                && claim.getGeneration() == volume.getGeneration()
+                && task.getNodeId().equals(volume.getNodeId());
+    }
+
+    /** Returns the sorted names of the pinned volumes that a node owns. */
+    public static List<String> pinnedTo(ClusterState state, String nodeId) {
+        return state.volumes().values().stream()
+                .filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED
+                        && volume.getNodeId().equals(nodeId))
+                .map(VolumeRecord::getName)
+                .sorted()
+                .toList();
+    }
+
+    /** Returns the name of a volume's owner, even if that node has been removed. */
+    public static String ownerName(ClusterState state, VolumeRecord volume) {
+        Node node = state.nodes().get(volume.getNodeId());
+        return node == null ? volume.getNodeName() : DisplayFormat.name(node);
+    }
+
+    /** Returns the sorted names of the nodes that have a copy of a volume, stale or not. */
+    public static List<String> holderNames(ClusterState state, VolumeRecord volume) {
+        Set<String> names = new TreeSet<>();
+        if (!volume.getNodeId().isEmpty()) {
+            names.add(ownerName(state, volume));
+        }
+        volume.getStaleCopiesList().forEach(copy -> names.add(nodeName(state, copy.getNodeId())));
+        return List.copyOf(names);
+    }
+
+    public static String nodeName(ClusterState state, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        return node == null ? nodeId : DisplayFormat.name(node);
+    }
+
+    /** Returns the mounts of a service's current spec, for all slots that it has. */
+    public static List<NamedMount> mounts(ClusterState state, Service service) {
+        List<NamedMount> first = NamedMount.of(service, TaskStates.isGlobal(service) ? 0 : 1);
+        if (first.stream().noneMatch(NamedMount::perSlot)) {
+            return first;
+        }
+        Set<NamedMount> all = new LinkedHashSet<>(
+                first.stream().filter(mount -> !mount.perSlot()).toList());
+        state.tasksOfService(service.getId()).stream()
+                .filter(task -> task.getDesiredState() != TaskState.REMOVE)
+                .map(Task::getSlot)
+                .distinct()
+                .sorted()
+                .forEach(slot -> all.addAll(NamedMount.of(service, slot)));
+        return List.copyOf(all);
+    }
+
+    /**
+     * Checks that no move, backup or restore holds a volume.
+     *
+     * @throws CommandException with the reason of the hold
+     */
+    public static void requireNotHeld(VolumeRecord volume) {
+        if (volume.hasHold()) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "volume " + volume.getName() + " is held: "
+                            + volume.getHold().getReason() + "; try again afterwards");
+        }
+    }
+
+    /**
+     * Checks that no service mounts a volume. Reads all services.
+     *
+     * @throws CommandException naming the services
+     */
+    public static void requireUnused(ClusterState state, String name) {
+        Set<String> services = serviceNames(state).get(name);
+        if (services != null) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "volume " + name + " is in use by service " + String.join(", ", services)
+                            + "; remove the service or its mount first");
+        }
+    }
+
+    /** Returns the names of the services that mount each local named volume. Reads all services. */
+    public static Map<String, Set<String>> serviceNames(ClusterState state) {
+        Map<String, Set<String>> names = new TreeMap<>();
+        for (Service service : state.services().values()) {
+            for (NamedMount mount : mounts(state, service)) {
+                names.computeIfAbsent(mount.name(), _ -> new TreeSet<>()).add(DisplayFormat.serviceName(service));
+            }
+        }
+        return names;
+    }
+}

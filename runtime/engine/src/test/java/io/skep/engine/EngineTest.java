@@ -42,11 +42,15 @@ final class EngineTest {
     }
 
     private EngineSettings settings(String name, String containerd) {
+        return settings(name, containerd, "runc");
+    }
+
+    private EngineSettings settings(String name, String containerd, String runtime) {
         return new EngineSettings(
                 folder.resolve(name).resolve("data"),
                 folder.resolve(name).resolve("run"),
                 containerd,
-                Map.of("runc", "runc"),
+                Map.of("runc", runtime),
                 "runc",
                 "",
                 RegistrySettings.DEFAULT,
@@ -65,6 +69,16 @@ final class EngineTest {
                 assertThat(guest.containers().all()).isEmpty();
             }
             assertThat(own.containers().all()).isEmpty();
+        }
+    }
+
+    @Test
+    void startsAlthoughRuntimeVersionHangs() throws Exception {
+        Path runtime = Files.writeString(folder.resolve("hanging-runtime"), "#!/bin/sh\nexec sleep 300\n");
+        Files.setAttribute(runtime, "unix:mode", 0700);
+        try (Engine engine =
+                new Engine(settings("hanging", "", runtime.toString()), new NodeConditions(InstantSource.system()))) {
+            assertThat(engine.containers().all()).isEmpty();
         }
     }
 

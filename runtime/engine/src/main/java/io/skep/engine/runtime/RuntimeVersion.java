@@ -2,8 +2,10 @@ package io.skep.engine.runtime;
 
 import io.skep.linux.SearchPath;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -18,32 +20,53 @@ import org.slf4j.LoggerFactory;
  */
 public record RuntimeVersion(String name, String version, String commit) {
     private static final Logger LOG = LoggerFactory.getLogger(RuntimeVersion.class);
-    private static final int TIMEOUT_SECONDS = 5;
-    private static final int ANSWER_BYTES_MAX = 4096;
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final int OUTPUT_BYTES_MAX = 4096;
     private static final Pattern NAME = Pattern.compile("^(\\S+) version");
     private static final Pattern VERSION = Pattern.compile("version:? (\\S+)");
     private static final Pattern COMMIT = Pattern.compile("(?:commit: |- git\\.)(\\S+)");
 
-    /** Asks the program. */
-    public static RuntimeVersion of(String program) throws InterruptedException {
+    /** Runs {@code BINARY --version}. If it hangs, it is killed after 5 s and its output so far is used. */
+    public static RuntimeVersion of(String binary) throws InterruptedException {
+        return of(binary, TIMEOUT);
+    }
+
+    static RuntimeVersion of(String binary, Duration timeout) throws InterruptedException {
         try {
-            Process process = new ProcessBuilder(SearchPath.find(program).orElse(program), "--version")
+            Process process = new ProcessBuilder(SearchPath.find(binary).orElse(binary), "--version")
                     .redirectErrorStream(true)
                     .start();
-            process.getOutputStream().close();
-            String answer = new String(process.getInputStream().readNBytes(ANSWER_BYTES_MAX), StandardCharsets.UTF_8);
-            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
+            try {
+                process.getOutputStream().close();
+                if (!process.waitFor(timeout)) {
+                    LOG.warn(
+                            "failed to get the version of {}: --version did not exit within {} s",
+                            binary,
+                            timeout.toSeconds());
+                }
+                // Reading to EOF would block while the process, or a child that it left, holds the pipe open.
+                InputStream output = process.getInputStream();
+                return parse(new String(
+                        output.readNBytes(Math.min(output.available(), OUTPUT_BYTES_MAX)), StandardCharsets.UTF_8));
+            } finally {
+                kill(process);
             }
-            return parse(answer);
         } catch (IOException e) {
-            LOG.debug("failed to get the version of {}: {}", program, e.getMessage());
+            LOG.debug("failed to get the version of {}: {}", binary, e.getMessage());
             return new RuntimeVersion("", "", "");
         }
     }
 
-    static RuntimeVersion parse(String answer) {
-        return new RuntimeVersion(first(NAME, answer), first(VERSION, answer), first(COMMIT, answer));
+    /** Kills the descendants too, because a runtime may be a wrapper script. */
+    private static void kill(Process process) {
+        List<ProcessHandle> descendants =
+                process.isAlive() ? process.descendants().toList() : List.of();
+        process.destroyForcibly();
+        descendants.forEach(ProcessHandle::destroyForcibly);
+    }
+
+    static RuntimeVersion parse(String output) {
+        return new RuntimeVersion(first(NAME, output), first(VERSION, output), first(COMMIT, output));
     }
 
     private static String first(Pattern pattern, String text) {

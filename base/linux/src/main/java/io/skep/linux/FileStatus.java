@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param fileSystem number of the device that contains the file
  * @param device device number, if the file is a device node
  * @param changedNanos time of the last status change (ctime), which cannot be set
+ * @param allocatedBytes disk space in use, which is less than the size if the file is sparse
  */
 public record FileStatus(
         int mode,
@@ -24,7 +25,16 @@ public record FileStatus(
         Instant modified,
         long fileSystem,
         long device,
-        long changedNanos) {
+        long changedNanos,
+        Instant accessed,
+        long allocatedBytes) {
+    /** The bits of a mode that hold the file type. */
+    public static final int TYPE_MASK = 0170000;
+
+    public static final int TYPE_DIRECTORY = 0040000;
+    public static final int TYPE_REGULAR = 0100000;
+    public static final int TYPE_SYMLINK = 0120000;
+
     private static final int BYTES = 256;
     private static final int BASIC_STATS = 0x7ff;
     private static final int AT_FDCWD = -100;
@@ -60,6 +70,18 @@ public record FileStatus(
         return find(directory, name, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH);
     }
 
+    public boolean isDirectory() {
+        return (mode & TYPE_MASK) == TYPE_DIRECTORY;
+    }
+
+    public boolean isRegularFile() {
+        return (mode & TYPE_MASK) == TYPE_REGULAR;
+    }
+
+    public boolean isSymlink() {
+        return (mode & TYPE_MASK) == TYPE_SYMLINK;
+    }
+
     private static @Nullable FileStatus find(int directory, String path, int flags) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             MemorySegment status = call.allocate(BYTES);
@@ -79,7 +101,9 @@ public record FileStatus(
                     Instant.ofEpochSecond(status.get(ValueLayout.JAVA_LONG, 112), number(status, 120)),
                     LinuxFiles.device(number(status, 136), number(status, 140)),
                     LinuxFiles.device(number(status, 128), number(status, 132)),
-                    status.get(ValueLayout.JAVA_LONG, 96) * 1_000_000_000 + number(status, 104));
+                    status.get(ValueLayout.JAVA_LONG, 96) * 1_000_000_000 + number(status, 104),
+                    Instant.ofEpochSecond(status.get(ValueLayout.JAVA_LONG, 64), number(status, 72)),
+                    status.get(ValueLayout.JAVA_LONG, 48) * 512);
         }
     }
 

@@ -19,7 +19,7 @@ import java.util.Arrays;
  * <p>Every function is called with the same signature: six 64-bit integers. The JVM generates a stub for each signature
  * in every process, at the CPU cost of loading two hundred classes, so one signature serves all calls. This works
  * because 64-bit Linux passes integers and pointers alike in registers, and a function reads only those it has
- * parameters for. Floating-point and struct arguments, and results wider than 32 bits, are not supported.
+ * parameters for. Floating-point and struct arguments are not supported.
  */
 @SuppressWarnings("restricted") // java.lang.foreign is what there is for system calls; the launcher allows it
 final class NativeCall implements AutoCloseable {
@@ -78,11 +78,16 @@ final class NativeCall implements AutoCloseable {
 
     /** Calls a function; a negative result means, with nearly all of them, that {@link #error} says what went wrong. */
     int call(MemorySegment function, long... arguments) {
+        return (int) callLong(function, arguments);
+    }
+
+    /** Calls a function whose result has 64 bits. */
+    long callLong(MemorySegment function, long... arguments) {
         if (arguments.length > ARGUMENTS_MAX) {
             throw new IllegalArgumentException("too many arguments: " + arguments.length);
         }
         try {
-            return (int) (long) CALL.invokeExact(
+            return (long) CALL.invokeExact(
                     function,
                     error,
                     argument(arguments, 0),

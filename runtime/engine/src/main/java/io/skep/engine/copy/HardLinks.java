@@ -1,0 +1,86 @@
+package io.skep.engine.copy;
+
+import com.google.protobuf.ByteString;
+import io.skep.linux.FileStatus;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers the first path of each inode that has several. It is a chained hash table in a sparse temporary file,
+ * because in some trees, such as package stores, every file has hard links.
+ */
+final class HardLinks implements Closeable {
+    private static final int BUCKETS = 1 << 20;
+
+    /** A link of a chain: the offset of the next one, the device, the inode and the length of the path. */
+    private static final int HEADER_BYTES = 3 * Long.BYTES + Integer.BYTES;
+
+    private final Path scratch;
+    private @Nullable RandomAccessFile table;
+    private long end = (long) BUCKETS * Long.BYTES;
+
+    HardLinks(Path scratch) {
+        this.scratch = scratch;
+    }
+
+    /** Returns the path under which an inode was added, or null. */
+    @Nullable
+    ByteString find(FileStatus file) throws IOException {
+        long next = read(bucket(file), Long.BYTES).getLong();
+        while (next != 0) {
+            long at = next;
+            ByteBuffer header = read(at, HEADER_BYTES);
+            next = header.getLong();
+            if (header.getLong() == file.fileSystem() && header.getLong() == file.inode()) {
+                return ByteString.copyFrom(read(at + HEADER_BYTES, header.getInt()));
+            }
+        }
+        return null;
+    }
+
+    void add(FileStatus file, ByteString path) throws IOException {
+        ByteBuffer link = ByteBuffer.allocate(HEADER_BYTES + path.size())
+                .putLong(read(bucket(file), Long.BYTES).getLong())
+                .putLong(file.fileSystem())
+                .putLong(file.inode())
+                .putInt(path.size());
+        path.copyTo(link);
+        write(end, link.array());
+        write(bucket(file), ByteBuffer.allocate(Long.BYTES).putLong(end).array());
+        end += link.capacity();
+    }
+
+    private static long bucket(FileStatus file) {
+        return Long.remainderUnsigned(file.inode(), BUCKETS - 3) * Long.BYTES;
+    }
+
+    private ByteBuffer read(long offset, int length) throws IOException {
+        byte[] bytes = new byte[length];
+        at(offset).readFully(bytes);
+        return ByteBuffer.wrap(bytes);
+    }
+
+    private void write(long offset, byte[] bytes) throws IOException {
+        at(offset).write(bytes);
+    }
+
+    private RandomAccessFile at(long offset) throws IOException {
+        if (table == null) {
+            table = ScratchFiles.create(scratch);
+            table.setLength(end);
+        }
+        table.seek(offset);
+        return table;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (table != null) {
+            table.close();
+        }
+    }
+}

@@ -1,0 +1,400 @@
+package io.skep.engine.copy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.skep.common.Digests;
+import io.skep.engine.copy.TreeWalker.Location;
+import io.skep.engine.record.TreeBlock;
+import io.skep.engine.record.TreeChange;
+import io.skep.engine.record.TreeEntry;
+import io.skep.engine.record.TreeMetadata;
+import io.skep.linux.FileStatus;
+import io.skep.linux.LinuxException;
+import io.skep.linux.NativeSha256;
+import io.skep.linux.OpenFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One pass over a tree. It writes the tree's manifest, and emits the changes that turn the tree of the previous
+ * manifest into it. The source sends these changes; the target scans its copy to verify it.
+ *
+ * <p>A file is not read again while its inode and ctime equal those in the previous manifest. Unlike the mtime, the
+ * ctime cannot be set. {@link Stability} decides when that is safe.
+ */
+final class TreeScanner implements Closeable {
+    static final int BLOCK_BYTES = 128 << 10;
+
+    /** Extended attributes that each host assigns itself. */
+    static final Set<String> HOST_ATTRIBUTES = Set.of("security.selinux", "security.ima", "security.evm");
+
+    private static final byte[] ZEROS = new byte[BLOCK_BYTES];
+
+    /** Receives the changes. It must not keep them, because their data is in a reused buffer. */
+    @FunctionalInterface
+    interface Changes {
+        void accept(TreeChange change) throws IOException;
+    }
+
+    /** Decides whether a file's ctime will reveal every change after the file is read. */
+    @FunctionalInterface
+    interface Stability {
+        boolean isStable(FileStatus status, @Nullable OpenFile file) throws IOException;
+    }
+
+    private final TreeManifest.Cursor previous;
+    private final TreeManifest manifest;
+    private final Stability stability;
+    private final Changes changes;
+    private final Consumer<TreeSize> progress;
+    private final HardLinks links;
+    private final MessageDigest sha256 = NativeSha256.find().orElseGet(Digests::sha256);
+    private final Arena arena = Arena.ofConfined();
+    private final MemorySegment buffer = arena.allocate(BLOCK_BYTES);
+    private final byte[] block = new byte[BLOCK_BYTES];
+    private long emitted;
+    private long bytes;
+    private long files;
+
+    TreeScanner(
+            TreeManifest previous,
+            TreeManifest manifest,
+            Path scratch,
+            Stability stability,
+            Changes changes,
+            Consumer<TreeSize> progress)
+            throws IOException {
+        this.previous = previous.read();
+        this.manifest = manifest;
+        this.links = new HardLinks(scratch);
+        this.stability = stability;
+        this.changes = changes;
+        this.progress = progress;
+    }
+
+    /** Scans the trees and returns the digest of the manifest. */
+    ByteString scan(SortedMap<String, Path> roots) throws IOException {
+        TreeWalker.visitRoots(roots, this::visit);
+        while (previous.path() != null) {
+            deletePrevious();
+        }
+        return manifest.finish();
+    }
+
+    private void visit(Location location, FileStatus status) throws IOException {
+        long before = bytes;
+        ByteString linked = status.isDirectory() || status.links() < 2 ? null : links.find(status);
+        if (linked != null) {
+            visitHardLink(location, linked);
+        } else if (status.isDirectory()) {
+            visitDirectory(location, status);
+            before = bytes;
+        } else if (visitFile(location, status) && status.links() > 1) {
+            links.add(status, TreePaths.encode(location.path()));
+        }
+        bytes = before + TreeSize.share(status);
+        progress.accept(new TreeSize(bytes, ++files));
+    }
+
+    /** Always emitted, because the first path may have a new inode on the target. */
+    private void visitHardLink(Location location, ByteString linked) throws IOException {
+        var _ = takePrevious(location.path());
+        skipPreviousBelow(location.path());
+        TreeEntry entry = TreeEntry.newBuilder()
+                .setPath(TreePaths.encode(location.path()))
+                .setMetadata(TreeMetadata.newBuilder().setHardLinkTo(linked))
+                .build();
+        manifest.add(entry);
+        emit(TreeChange.newBuilder().setCreate(entry));
+    }
+
+    private void visitDirectory(Location location, FileStatus status) throws IOException {
+        TreeEntry old = takePrevious(location.path());
+        TreeEntry entry = describe(location, status, old, null);
+        if (entry == null) {
+            deleteVanished(location, old);
+            return;
+        }
+        long before = emitted;
+        manifest.add(entry);
+        if (old == null || type(old) != FileStatus.TYPE_DIRECTORY) {
+            emit(TreeChange.newBuilder().setCreate(entry));
+        }
+        TreeWalker.visitChildren(location, this::visit);
+        for (String path = previous.path();
+                path != null && TreePaths.isBelow(path, location.path());
+                path = previous.path()) {
+            deletePrevious();
+        }
+        // Changes in a directory have altered its mtime on the target.
+        if (emitted > before || !isSame(old, entry)) {
+            emit(TreeChange.newBuilder().setMetadata(entry));
+        }
+    }
+
+    /** Visits anything but a directory; returns false if it has disappeared. */
+    private boolean visitFile(Location location, FileStatus status) throws IOException {
+        TreeEntry old = takePrevious(location.path());
+        TreeEntry entry;
+        if (status.isRegularFile() && !isUnchanged(old, status)) {
+            try (OpenFile file = open(location)) {
+                entry = file == null || file.status().inode() != status.inode()
+                        ? null
+                        : describe(location, file.status(), null, file);
+                if (file != null && entry != null) {
+                    readContent(file, old, entry);
+                }
+            }
+        } else {
+            entry = describe(location, status, old, null);
+            if (entry != null) {
+                keepContent(old, entry);
+            }
+        }
+        if (entry == null) {
+            deleteVanished(location, old);
+        } else if (old != null && type(old) == FileStatus.TYPE_DIRECTORY) {
+            skipPreviousBelow(location.path());
+        }
+        return entry != null;
+    }
+
+    private static @Nullable OpenFile open(Location location) throws LinuxException {
+        try {
+            return location.parent().openFile(location.name(), false);
+        } catch (LinuxException e) {
+            if (e.errno() == LinuxException.ENOENT) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    /** Handles an unchanged regular file, or a file without content. */
+    private void keepContent(@Nullable TreeEntry old, TreeEntry entry) throws IOException {
+        manifest.add(entry);
+        if (type(entry) == FileStatus.TYPE_REGULAR) {
+            for (TreeBlock known = previous.block(); known != null; known = previous.block()) {
+                manifest.add(known);
+                previous.advance();
+            }
+            if (!isSame(old, entry)) {
+                emit(TreeChange.newBuilder().setMetadata(entry));
+            }
+        } else if (old == null || !old.getMetadata().equals(entry.getMetadata())) {
+            emit(TreeChange.newBuilder().setCreate(entry));
+        }
+    }
+
+    private void readContent(OpenFile file, @Nullable TreeEntry old, TreeEntry entry) throws IOException {
+        manifest.add(entry);
+        boolean exists = old != null && type(old) == FileStatus.TYPE_REGULAR;
+        FileEdit edit = new FileEdit(entry, exists);
+        long size = entry.getMetadata().getSize();
+        if (!exists || old == null || old.getMetadata().getSize() != size) {
+            edit.open();
+        }
+        // Seeking also waits for a write in progress, whose ctime is already set.
+        long offset = size == 0 ? -1 : file.nextData(0);
+        while (offset >= 0 && offset < size) {
+            long index = offset / BLOCK_BYTES;
+            int length = (int) Math.min(BLOCK_BYTES, size - index * BLOCK_BYTES);
+            if (readBlock(file, index, length)) {
+                sha256.update(block, 0, length);
+                edit.put(index, UnsafeByteOperations.unsafeWrap(sha256.digest()), length);
+            }
+            bytes += length / Math.max(1, file.status().links());
+            progress.accept(new TreeSize(bytes, files));
+            offset = (index + 1) * BLOCK_BYTES;
+            offset = entry.getSparse() && offset < size ? file.nextData(offset) : offset;
+        }
+        edit.zeroBefore(Math.ceilDiv(size, BLOCK_BYTES));
+        if (edit.opened) {
+            emit(TreeChange.newBuilder().setClose(true));
+        } else if (!isSame(old, entry)) {
+            emit(TreeChange.newBuilder().setMetadata(entry));
+        }
+    }
+
+    /** Reads a block, padded with zeros if the file has shrunk; returns whether it holds anything but zeros. */
+    private boolean readBlock(OpenFile file, long index, int length) throws IOException {
+        TreeWalker.checkInterrupted();
+        int read = file.read(index * BLOCK_BYTES, buffer.asSlice(0, length));
+        MemorySegment.copy(buffer, ValueLayout.JAVA_BYTE, 0, block, 0, read);
+        Arrays.fill(block, read, length, (byte) 0);
+        return !Arrays.equals(block, 0, length, ZEROS, 0, length);
+    }
+
+    /** The changes to one regular file, which is opened on the target at the first of them. */
+    private final class FileEdit {
+        private final TreeEntry entry;
+        private final boolean exists;
+        private boolean opened;
+
+        FileEdit(TreeEntry entry, boolean exists) {
+            this.entry = entry;
+            this.exists = exists;
+        }
+
+        void open() throws IOException {
+            if (!opened) {
+                opened = true;
+                emit(
+                        exists
+                                ? TreeChange.newBuilder().setPatch(entry)
+                                : TreeChange.newBuilder().setCreate(entry));
+            }
+        }
+
+        void put(long index, ByteString hash, int length) throws IOException {
+            TreeBlock hashed =
+                    TreeBlock.newBuilder().setIndex(index).setContent(hash).build();
+            manifest.add(hashed);
+            zeroBefore(index);
+            TreeBlock known = exists ? previous.block() : null;
+            if (known != null && known.getIndex() == index) {
+                previous.advance();
+            }
+            if (!hashed.equals(known)) {
+                open();
+                emit(TreeChange.newBuilder()
+                        .setWrite(TreeBlock.newBuilder()
+                                .setIndex(index)
+                                .setContent(UnsafeByteOperations.unsafeWrap(block, 0, length))));
+            }
+        }
+
+        /** Clears the blocks before an index that the target has and the file no longer has. */
+        void zeroBefore(long index) throws IOException {
+            for (TreeBlock known = exists ? previous.block() : null;
+                    known != null && known.getIndex() < index;
+                    known = previous.block()) {
+                open();
+                emit(TreeChange.newBuilder().setZero(known.getIndex()));
+                previous.advance();
+            }
+        }
+    }
+
+    /** Returns the entry for a file, or null if it has disappeared. */
+    private @Nullable TreeEntry describe(
+            Location location, FileStatus status, @Nullable TreeEntry old, @Nullable OpenFile file) throws IOException {
+        Instant accessed = status.accessed();
+        TreeEntry.Builder entry = TreeEntry.newBuilder()
+                .setPath(TreePaths.encode(location.path()))
+                .setAccessedSeconds(accessed.getEpochSecond())
+                .setAccessedNanos(accessed.getNano())
+                .setSparse(status.allocatedBytes() < status.sizeBytes());
+        boolean unchanged = isUnchanged(old, status);
+        if (unchanged || stability.isStable(status, file)) {
+            entry.setInode(status.inode()).setChangedNanos(status.changedNanos());
+        }
+        try {
+            return entry.setMetadata(old != null && unchanged ? old.getMetadata() : metadata(location, status))
+                    .build();
+        } catch (LinuxException e) {
+            if (TreeWalker.isReplaced(e)) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    private static TreeMetadata metadata(Location location, FileStatus status) throws LinuxException {
+        Instant modified = status.modified();
+        TreeMetadata.Builder metadata = TreeMetadata.newBuilder()
+                .setMode(status.mode())
+                .setUid((int) status.uid())
+                .setGid((int) status.gid())
+                .setSize(status.isRegularFile() ? status.sizeBytes() : 0)
+                .setModifiedSeconds(modified.getEpochSecond())
+                .setModifiedNanos(modified.getNano())
+                .setDevice(status.device());
+        if (status.isSymlink()) {
+            metadata.setSymlinkTarget(ByteString.copyFrom(location.parent().readSymlink(location.name())));
+        }
+        for (String name : new TreeSet<>(location.parent().attributeNames(location.name()))) {
+            byte[] value =
+                    HOST_ATTRIBUTES.contains(name) ? null : location.parent().attribute(location.name(), name);
+            if (value != null) {
+                metadata.addAttributesBuilder().setName(TreePaths.encode(name)).setValue(ByteString.copyFrom(value));
+            }
+        }
+        return metadata.build();
+    }
+
+    private static boolean isUnchanged(@Nullable TreeEntry old, FileStatus status) {
+        return old != null
+                && old.getChangedNanos() != 0
+                && old.getChangedNanos() == status.changedNanos()
+                && old.getInode() == status.inode()
+                && old.getMetadata().getMode() == status.mode();
+    }
+
+    private static boolean isSame(@Nullable TreeEntry old, TreeEntry entry) {
+        return old != null
+                && old.getMetadata().equals(entry.getMetadata())
+                && old.getAccessedSeconds() == entry.getAccessedSeconds()
+                && old.getAccessedNanos() == entry.getAccessedNanos();
+    }
+
+    private static int type(TreeEntry entry) {
+        return entry.getMetadata().getMode() & FileStatus.TYPE_MASK;
+    }
+
+    /** Deletes the previous entries before a path, and returns the one at it, if any. */
+    private @Nullable TreeEntry takePrevious(String path) throws IOException {
+        for (String next = previous.path(); next != null; next = previous.path()) {
+            int order = TreePaths.compare(next, path);
+            if (order >= 0) {
+                return order == 0 ? previous.takeEntry() : null;
+            }
+            deletePrevious();
+        }
+        return null;
+    }
+
+    private void deletePrevious() throws IOException {
+        ByteString path = previous.takeEntry().getPath();
+        emit(TreeChange.newBuilder().setDelete(path));
+        skipPreviousBelow(TreePaths.decode(path));
+    }
+
+    private void deleteVanished(Location location, @Nullable TreeEntry old) throws IOException {
+        if (old != null) {
+            emit(TreeChange.newBuilder().setDelete(old.getPath()));
+            skipPreviousBelow(location.path());
+        }
+    }
+
+    private void skipPreviousBelow(String directory) throws IOException {
+        for (String path = previous.path();
+                path != null && TreePaths.isBelow(path, directory);
+                path = previous.path()) {
+            previous.advance();
+        }
+    }
+
+    private void emit(TreeChange.Builder change) throws IOException {
+        emitted++;
+        changes.accept(change.build());
+    }
+
+    @Override
+    public void close() throws IOException {
+        arena.close();
+        links.close();
+    }
+}

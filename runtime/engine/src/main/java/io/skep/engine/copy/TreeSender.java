@@ -1,0 +1,118 @@
+package io.skep.engine.copy;
+
+import com.google.protobuf.ByteString;
+import io.skep.engine.record.TreeChange;
+import io.skep.engine.record.TreeVerdict;
+import io.skep.linux.FileStatus;
+import io.skep.linux.OpenFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The source of a copy, whose target is a {@link TreeReceiver}. It sends the trees in passes, each with only the blocks
+ * that the target lacks. The trees may change during a pass; a pass during which they do not leaves an exact copy.
+ *
+ * <p>Its methods block in system calls, so they need a platform thread. Interrupting it cancels the copy.
+ */
+public final class TreeSender implements Closeable {
+    /** A ctime this recent may not change at the next write, because file systems round it to as much as a second. */
+    private static final Duration RECENT = Duration.ofSeconds(2);
+
+    private final SortedMap<String, Path> roots;
+    private final Path scratch;
+    private final InstantSource clock;
+    private final RecordInput in;
+    private final RecordOutput out;
+    private final boolean tracksMappedWrites;
+
+    /** What the target has. */
+    private TreeManifest sent;
+
+    /**
+     * Creates a sender.
+     *
+     * @param roots the directories, by the names that they get on the target
+     * @param scratch a directory for temporary files, on the file system of the roots
+     * @param clock the host's clock, from which the kernel sets file times
+     */
+    public TreeSender(
+            SortedMap<String, Path> roots, Path scratch, InstantSource clock, InputStream in, OutputStream out)
+            throws IOException {
+        this.roots = roots;
+        this.scratch = scratch;
+        this.clock = clock;
+        this.in = new RecordInput(in);
+        this.out = new RecordOutput(out);
+        this.tracksMappedWrites = !Files.getFileStore(scratch).type().equals("tmpfs");
+        this.sent = new TreeManifest(scratch);
+    }
+
+    /** Measures the trees, lets the target check its free space, and learns what it has from an earlier attempt. */
+    public TreeSize begin() throws IOException {
+        TreeSize size = TreeSize.of(roots);
+        out.write(TreeChange.newBuilder()
+                .setOffer(TreeChange.Offer.newBuilder().setBytes(size.bytes()))
+                .build());
+        out.flush();
+        sent.receive(in);
+        return size;
+    }
+
+    /**
+     * Sends one pass, and waits until the target has it on disk and has verified it.
+     *
+     * @param last whether this pass ends the copy; nothing may write to the trees during it
+     * @param progress called often, with how much of the trees the pass has covered
+     */
+    public void pass(boolean last, Consumer<TreeSize> progress) throws IOException {
+        ByteString digest;
+        TreeManifest next = new TreeManifest(scratch);
+        try (TreeManifest previous = sent) {
+            sent = next;
+            try (TreeScanner scanner = new TreeScanner(
+                    previous, next, scratch, last ? (_, _) -> false : this::isStable, out::write, progress)) {
+                digest = scanner.scan(roots);
+            }
+        }
+        out.write(TreeChange.newBuilder()
+                .setPassEnd(TreeChange.PassEnd.newBuilder().setDigest(digest).setLast(last))
+                .build());
+        out.flush();
+        if (!in.read(TreeVerdict.parser()).getIdentical()) {
+            try (TreeManifest copy = new TreeManifest(scratch)) {
+                copy.receive(in);
+                throw new IOException("verification failed: " + sent.firstDifference(copy));
+            }
+        }
+    }
+
+    /**
+     * A write through a memory mapping updates the ctime only if the page is clean, so the file is written back before
+     * it is read. That does nothing on tmpfs.
+     */
+    private boolean isStable(FileStatus status, @Nullable OpenFile file) throws IOException {
+        Instant changed = Instant.ofEpochSecond(0, status.changedNanos());
+        if (!tracksMappedWrites || changed.isAfter(clock.instant().minus(RECENT))) {
+            return false;
+        }
+        if (file != null) {
+            file.writeBack(true);
+        }
+        return true;
+    }
+
+    @Override
+    public void close() throws IOException {
+        sent.close();
+    }
+}

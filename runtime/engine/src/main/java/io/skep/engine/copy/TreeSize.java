@@ -1,0 +1,39 @@
+package io.skep.engine.copy;
+
+import io.skep.linux.FileStatus;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.SortedMap;
+
+/**
+ * An amount of data in a tree.
+ *
+ * @param bytes disk space, without holes, and with each inode counted once
+ * @param files entries of all types
+ */
+public record TreeSize(long bytes, long files) {
+    static TreeSize of(SortedMap<String, Path> roots) throws IOException {
+        Counter counter = new Counter();
+        TreeWalker.visitRoots(roots, counter);
+        return new TreeSize(counter.bytes, counter.files);
+    }
+
+    /** Returns the share of an inode's disk space that falls to one of its names. */
+    static long share(FileStatus status) {
+        return status.allocatedBytes() / (status.isDirectory() ? 1 : Math.max(1, status.links()));
+    }
+
+    private static final class Counter implements TreeWalker.Visitor {
+        private long bytes;
+        private long files;
+
+        @Override
+        public void visit(TreeWalker.Location location, FileStatus status) throws IOException {
+            bytes += share(status);
+            files++;
+            if (status.isDirectory()) {
+                TreeWalker.visitChildren(location, this);
+            }
+        }
+    }
+}

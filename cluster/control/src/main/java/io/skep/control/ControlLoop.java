@@ -116,6 +116,7 @@ public final class ControlLoop {
         return List.of(
                 slots,
                 new RemovedServiceCleaner(state),
+                updater.failureMonitor(),
                 new ReplicatedOrchestrator(state, slots, restarts, updater),
                 new GlobalOrchestrator(state, slots, restarts, updater),
                 new JobOrchestrator(state, slots, restarts),

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +38,7 @@ final class ClusterJoiner implements LeadershipListener, AutoCloseable {
     private final String address;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
+    private volatile List<String> reported = List.of();
     private @Nullable Runnable next;
     private boolean asking;
     private boolean closed;
@@ -68,6 +70,18 @@ final class ClusterJoiner implements LeadershipListener, AutoCloseable {
             case Start.Restart restart -> announceAddress();
             case Start.ForceNewCluster force -> announceAddress();
         }
+    }
+
+    /** Records the managers that this node's agent was last told of; they may be newer than those in the Raft log. */
+    void setReportedManagers(List<String> addresses) {
+        reported = List.copyOf(addresses);
+    }
+
+    private List<String> withReported(List<String> addresses) {
+        return Stream.concat(addresses.stream(), reported.stream().filter(other -> !other.equals(address)))
+                .filter(other -> !other.isEmpty())
+                .distinct()
+                .toList();
     }
 
     private void completeWith(CompletableFuture<?> outcome) {
@@ -103,7 +117,7 @@ final class ClusterJoiner implements LeadershipListener, AutoCloseable {
             return;
         }
         if (index == addresses.size()) {
-            retryLater(() -> join(addresses, 0));
+            retryLater(() -> join(withReported(addresses), 0));
             return;
         }
         String asked = addresses.get(index);
@@ -127,11 +141,10 @@ final class ClusterJoiner implements LeadershipListener, AutoCloseable {
 
     /** Requests membership from each other manager once, until one accepts. Harmless for a current member. */
     void rejoin() {
-        List<String> others = ports.consensus().members().stream()
+        List<String> others = withReported(ports.consensus().members().stream()
                 .filter(member -> !member.nodeId().equals(ports.consensus().selfId()))
                 .map(Member::address)
-                .filter(other -> !other.isEmpty())
-                .toList();
+                .toList());
         synchronized (this) {
             if (closed || asking || others.isEmpty()) {
                 return;

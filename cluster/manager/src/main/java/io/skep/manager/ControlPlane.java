@@ -40,6 +40,7 @@ import io.skep.store.Consensus.Leadership;
 import io.skep.wire.Command;
 import io.skep.wire.LogSelector;
 import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.Peer;
 import io.skep.wire.ReportSessions;
 import io.skep.wire.SubscribeLogsMessage;
 import io.skep.wire.SubscriptionMessage;
@@ -136,6 +137,11 @@ public final class ControlPlane implements AutoCloseable {
     private void onSessionReportFailed() {
         dispatcher.closeAllSessions();
         participation.rejoin();
+    }
+
+    /** Passes on the managers that this node's agent knows, through which this manager can rejoin the Raft cluster. */
+    public void setReportedManagers(List<Peer> peers) {
+        participation.setReportedManagers(peers.stream().map(Peer::getAddr).toList());
     }
 
     private void onNodeLost(String nodeId) {

@@ -13,6 +13,7 @@ import io.skep.wire.TaskState;
 import java.time.Instant;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -97,17 +98,20 @@ abstract class Orchestrator implements Loop {
         if (owner == null || !handles(owner)) {
             return;
         }
-        if (task.after() != null) {
-            queueRestartIfNeeded(state, task.object());
-            observeTask(owner, task.object());
-            SlotKey key = SlotKey.of(owner, task.object());
-            if (!TaskStates.isDesired(task.object()) && restarts.isLeftOutdated(state, owner, key)) {
-                reconcileSlotLater(owner, task.object());
-            }
-        } else if (TaskStates.isDesired(task.object())
-                || slots.tasks(state, SlotKey.of(owner, task.object())).isEmpty()) {
-            reconcileSlotLater(owner, task.object());
+        Task changed = task.object();
+        boolean removed = task.after() == null;
+        if (!removed) {
+            queueRestartIfNeeded(state, changed);
+            observeTask(owner, changed);
         }
+        if (TaskStates.isDesired(changed) ? removed : needsRefill(state, owner, changed)) {
+            reconcileSlotLater(owner, changed);
+        }
+    }
+
+    private boolean needsRefill(ClusterState state, Service service, Task task) {
+        List<Task> slot = slots.tasks(state, SlotKey.of(service, task));
+        return slot.isEmpty() || restarts.needsRefill(state, service, slot);
     }
 
     /** Takes note of a task that was made or changed. */

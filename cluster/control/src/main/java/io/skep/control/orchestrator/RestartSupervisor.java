@@ -172,24 +172,36 @@ public final class RestartSupervisor implements Loop {
         return byTime.isEmpty() ? null : byTime.first().until();
     }
 
-    /**
-     * Gives a task up, and makes its replacement if the restart policy allows one, unless it has one: an update that
-     * starts first made it.
-     */
+    /** Shuts a task down, and creates its replacement if the slot needs one and the restart policy allows it. */
     void restart(Transaction transaction, Instant now, Service service, Task task) {
         boolean replace =
-                !hasSuccessor(transaction.state(), service, task) && mayRestart(transaction.state(), service, task);
+                !hasSubstitute(transaction.state(), service, task) && mayRestart(transaction.state(), service, task);
         TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
         if (replace) {
             slots.create(transaction, now, service, SlotKey.of(service, task), TaskState.READY);
         }
     }
 
-    private boolean hasSuccessor(ClusterState state, Service service, Task task) {
-        List<Task> slot = slots.tasks(state, SlotKey.of(service, task));
-        return slot.reversed().stream()
-                .takeWhile(other -> !other.getId().equals(task.getId()))
-                .anyMatch(other -> other.getDesiredStateValue() <= TaskState.COMPLETE_VALUE);
+    /**
+     * Returns whether another task takes over the slot: a newer one that a start-first update created, or an older one
+     * that is up to date again after a rollback.
+     */
+    private boolean hasSubstitute(ClusterState state, Service service, Task task) {
+        boolean newer = false;
+        for (Task other : slots.tasks(state, SlotKey.of(service, task))) {
+            if (other.getId().equals(task.getId())) {
+                newer = true;
+            } else if (TaskStates.isDesired(other) && (newer || canKeepRunning(state, service, other))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean canKeepRunning(ClusterState state, Service service, Task task) {
+        return !TaskStates.isJob(service)
+                && !TaskStates.isTerminal(task)
+                && !TaskFreshness.isDirty(state, service, task);
     }
 
     /** Returns whether the restart policy allows a replacement of a task that ended, or that must end. */
@@ -242,29 +254,49 @@ public final class RestartSupervisor implements Loop {
                 : List.of(last);
     }
 
-    /** A rollback gives each slot one new try; the restart policy holds for the tasks of that try. */
+    /**
+     * A rollback gives each slot one new try, and the restart policy applies to the tasks of that try. These include an
+     * up-to-date task that was still running when the rollback started.
+     */
     private static boolean belongsToRollback(ClusterState state, Service service, Task task) {
+        Instant startedAt = ProtoTimes.instant(service.getUpdateStatus().getStartedAt());
         return !TaskFreshness.isDirty(state, service, task)
-                && !TaskStates.createdAt(task)
-                        .isBefore(ProtoTimes.instant(service.getUpdateStatus().getStartedAt()));
+                && (!TaskStates.createdAt(task).isBefore(startedAt)
+                        || (TaskStates.terminatedOnItsOwn(task)
+                                && TaskStates.statusTime(task).isAfter(startedAt)));
     }
 
     /**
-     * Returns the task that served a slot last: the newest one, unless it is left over from a rolled-back update or was
-     * withdrawn before it was scheduled, and an older one kept running.
+     * Returns the task that decides whether a slot without desired tasks is refilled. That is the newest one, unless an
+     * older, up-to-date task kept running beside it, as after a rolled-back start-first update. Of several up-to-date
+     * tasks, one that may not be restarted wins, so that a finished slot stays finished.
      */
-    static Task lastServingTask(ClusterState state, Service service, List<Task> slot) {
+    Task lastServingTask(ClusterState state, Service service, List<Task> slot) {
         Task newest = slot.getLast();
-        boolean withdrawn = newest.getNodeId().isEmpty() && !TaskStates.isDesired(newest);
-        if (TaskStates.isJob(service) || !(withdrawn || TaskFreshness.isDirty(state, service, newest))) {
+        if (slot.size() == 1 || TaskStates.isJob(service) || newest.getDesiredState() == TaskState.REMOVE) {
             return newest;
         }
-        return slot.reversed().stream()
-                .filter(task -> TaskStates.terminatedOnItsOwn(task)
-                        && TaskStates.statusTime(task).isAfter(TaskStates.statusTime(newest))
-                        && !TaskFreshness.isDirty(state, service, task))
+        List<Task> upToDate = slot.reversed().stream()
+                .filter(task -> task.getId().equals(newest.getId()) || outlived(service, task, newest))
+                .filter(task -> !TaskFreshness.isDirty(state, service, task))
+                .toList();
+        return upToDate.stream()
+                .filter(task -> !mayRestart(state, service, task))
                 .findFirst()
-                .orElse(newest);
+                .orElse(upToDate.isEmpty() ? newest : upToDate.getFirst());
+    }
+
+    /**
+     * Returns whether a task terminated on its own after a newer one was created. The newer one's final status can
+     * arrive much later, so it counts only where it tells a later update back to the old spec from a rollback.
+     */
+    private static boolean outlived(Service service, Task task, Task newer) {
+        boolean superseded =
+                TaskStates.terminatedOnItsOwn(newer) && !task.getSpecVersion().equals(service.getSpecVersion());
+        return task.getDesiredState() != TaskState.REMOVE
+                && TaskStates.terminatedOnItsOwn(task)
+                && TaskStates.statusTime(task)
+                        .isAfter(superseded ? TaskStates.statusTime(newer) : TaskStates.createdAt(newer));
     }
 
     /**
@@ -282,17 +314,15 @@ public final class RestartSupervisor implements Loop {
                 && !mayRestart(state, service, newest);
     }
 
-    /** Returns whether a slot has no task left to run and counts as outdated, so that the updater must refill it. */
-    boolean isLeftOutdated(ClusterState state, Service service, SlotKey key) {
-        if (TaskStates.isJob(service) || slots.size(key) < 2) {
-            return false;
-        }
-        List<Task> slot = slots.tasks(state, key);
-        if (slot.isEmpty() || slot.stream().anyMatch(TaskStates::isDesired)) {
+    /** Returns whether a slot has no desired task, and is neither finished nor being removed. */
+    boolean needsRefill(ClusterState state, Service service, List<Task> slot) {
+        if (TaskStates.isJob(service) || slot.isEmpty() || slot.stream().anyMatch(TaskStates::isDesired)) {
             return false;
         }
         Task last = lastServingTask(state, service, slot);
-        return last.getDesiredState() != TaskState.REMOVE && TaskFreshness.isDirty(state, service, last);
+        return last.getDesiredState() != TaskState.REMOVE
+                && (TaskFreshness.isDirty(state, service, last)
+                        || current(state, service, slot).isEmpty());
     }
 
     /** Returns whether a replacement is held back; it is not replaced itself before its own time has come. */

@@ -62,10 +62,11 @@ public final class TaskReaper implements Loop {
             }
             considerStart(task, state);
         }
-        // Another version may allow fewer restarts, or run a job again: what was kept for either may go.
+        // Which tasks are kept beyond the limit depends on the service's version and on its last update.
         if (event.before() instanceof Service before
                 && event.after() instanceof Service after
-                && !before.getSpecVersion().equals(after.getSpecVersion())) {
+                && (!before.getSpecVersion().equals(after.getSpecVersion())
+                        || !before.getUpdateStatus().equals(after.getUpdateStatus()))) {
             dirty.addAll(slots.of(after.getId()));
         }
         Event<Cluster> cluster = event.as(Kind.CLUSTER);
@@ -159,7 +160,7 @@ public final class TaskReaper implements Loop {
             return;
         }
         List<Task> filling = restarts.current(transaction.state(), service, tasks);
-        Task last = RestartSupervisor.lastServingTask(transaction.state(), service, tasks);
+        Task last = restarts.lastServingTask(transaction.state(), service, tasks);
         long surplus = tasks.size() - limit;
         int end = restarts.isUpdateAbandoned(transaction.state(), service, tasks) ? tasks.size() - 1 : tasks.size();
         for (int i = 0; i < end && surplus > 0; i++) {
@@ -184,7 +185,8 @@ public final class TaskReaper implements Loop {
 
     /**
      * Returns whether the number of restarts that are left follows from the task: it ended by itself, is of the version
-     * of one that may end and be restarted, and no more than are allowed came after it.
+     * of one that may end and be restarted, and no more than are allowed ended after it. Tasks can end out of order, as
+     * one on a lost node reports late, and the restart window counts by that time.
      */
     private static boolean countsTowardMaxAttempts(Task task, List<Task> slot, Task servedLast) {
         long attempts = task.getSpec().getRestart().getMaxAttempts();
@@ -194,9 +196,13 @@ public final class TaskReaper implements Loop {
         long later = 0;
         // After a rollback, the task that served last can be older than the newest one.
         boolean goesOn = TaskStates.sameVersion(task, slot.getLast()) || TaskStates.sameVersion(task, servedLast);
-        for (Task other : slot.subList(slot.indexOf(task) + 1, slot.size())) {
-            if (TaskStates.sameVersion(task, other)) {
-                later += TaskStates.terminatedOnItsOwn(other) ? 1 : 0;
+        boolean newer = false;
+        for (Task other : slot) {
+            if (other.getId().equals(task.getId())) {
+                newer = true;
+            } else if (TaskStates.sameVersion(task, other)) {
+                int order = TaskStates.statusTime(other).compareTo(TaskStates.statusTime(task));
+                later += TaskStates.terminatedOnItsOwn(other) && (order > 0 || (order == 0 && newer)) ? 1 : 0;
                 goesOn |= TaskStates.isDesired(other);
             }
         }

@@ -109,7 +109,10 @@ public final class Updater implements Loop {
         Set<SlotKey> inHand = new HashSet<>(run.inHand.values());
         for (SlotKey key : keys) {
             List<Task> tasks = slots.tasks(state, key);
-            if (!inHand.contains(key) && !run.attempted.contains(key) && isDirty(state, service, tasks)) {
+            // A slot is outdated again if the task that it kept lost its node, or the service got other addresses.
+            boolean done = run.attempted.contains(key) && hasCurrentTask(state, service, tasks);
+            if (!inHand.contains(key) && !done && isDirty(state, service, tasks)) {
+                run.attempted.remove(key);
                 run.toDo.add(key);
             }
             for (Task task : tasks) {
@@ -120,6 +123,40 @@ public final class Updater implements Loop {
         }
         run.slotCount = Math.max(run.slotCount, run.toDo.size() + run.inHand.size() + run.attempted.size());
         servicesToAdvance.add(id);
+    }
+
+    private static boolean hasCurrentTask(ClusterState state, Service service, List<Task> tasks) {
+        return tasks.stream().anyMatch(task -> isRunnable(task) && !TaskFreshness.isDirty(state, service, task));
+    }
+
+    /**
+     * Returns the loop that pauses or rolls back failed updates. Its turn comes before the orchestrators', which would
+     * otherwise restart the failed task with the spec that is about to be rolled back.
+     */
+    public Loop failureMonitor() {
+        return new Loop() {
+            @Override
+            public void observe(Event<?> event, ClusterState state) {}
+
+            @Override
+            public void act(Transaction transaction, Instant now) {
+                servicesToAdvance.forEach(id -> abortIfFailed(transaction, now, id));
+            }
+
+            @Override
+            public @Nullable Instant nextWake() {
+                return null;
+            }
+        };
+    }
+
+    private void abortIfFailed(Transaction transaction, Instant now, String serviceId) {
+        Run run = runs.get(serviceId);
+        Service service = transaction.state().services().get(serviceId);
+        if (run != null && service != null && run.isActive(service) && run.exceedsFailureRatio()) {
+            run.applyFailureAction(transaction, now, service);
+            runs.remove(serviceId);
+        }
     }
 
     @Override
@@ -168,9 +205,7 @@ public final class Updater implements Loop {
             if (run == null || service == null) {
                 continue;
             }
-            if (isPaused(service)
-                    || !run.version.equals(service.getSpecVersion())
-                    || run.advance(transaction, now, service)) {
+            if (!run.isActive(service) || run.advance(transaction, now, service)) {
                 runs.remove(id);
             }
         }
@@ -256,7 +291,7 @@ public final class Updater implements Loop {
         List<Task> runnable = tasks.stream().filter(Updater::isRunnable).toList();
         if (runnable.isEmpty()) {
             // What ended for good is replaced by a new version all the same.
-            Task last = tasks.isEmpty() ? null : RestartSupervisor.lastServingTask(state, service, tasks);
+            Task last = tasks.isEmpty() ? null : restarts.lastServingTask(state, service, tasks);
             return last != null
                     && last.getDesiredState() != TaskState.REMOVE
                     && TaskFreshness.isDirty(state, service, last);
@@ -312,6 +347,10 @@ public final class Updater implements Loop {
             this.parallelism = !given ? 1 : config.getParallelism() == 0 ? Long.MAX_VALUE : config.getParallelism();
             this.order = config.getOrder();
             this.failureRatioMax = config.getMaxFailureRatio();
+        }
+
+        boolean isActive(Service service) {
+            return !isPaused(service) && version.equals(service.getSpecVersion());
         }
 
         /** Reads from the state what was done of this update before. */

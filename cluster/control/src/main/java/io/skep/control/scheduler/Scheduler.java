@@ -10,6 +10,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
+import io.skep.wire.PortConfig;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
@@ -74,11 +75,18 @@ public final class Scheduler implements Loop {
     private static final String ASSIGNED = "scheduler assigned task to node";
     private static final String CONFIRMED = "scheduler confirmed task can run on preassigned node";
 
-    /** Identifies tasks with the same spec: those of one service version, or one task without a service. */
-    private record Group(String serviceId, Version version, String taskId) {
+    /**
+     * Identifies tasks with the same requirements: those of one service version, or one task without a service. Ports
+     * can differ within a version, because a task gets those that its service has when the task is allocated.
+     */
+    private record Group(String serviceId, Version version, List<PortConfig> ports, String taskId) {
         static Group of(Task task) {
             String service = task.getServiceId();
-            return new Group(service, task.getSpecVersion(), service.isEmpty() ? task.getId() : "");
+            return new Group(
+                    service,
+                    task.getSpecVersion(),
+                    task.getEndpoint().getPortsList(),
+                    service.isEmpty() ? task.getId() : "");
         }
     }
 

@@ -3,8 +3,11 @@ package io.skep.control.scheduler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.ControlFixtures;
+import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestCluster;
 import io.skep.control.model.ProtoTimes;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
 import io.skep.wire.DiscreteGenericResource;
 import io.skep.wire.EndpointSpec;
 import io.skep.wire.GenericResource;
@@ -94,6 +97,35 @@ class SchedulerTest {
         create(spec -> {});
 
         assertThat(error()).isEqualTo("no suitable node");
+    }
+
+    @Test
+    void tasksOfOneVersionAreFilteredByTheirOwnHostPorts() {
+        Service web = ControlFixtures.service("web", 3).build();
+        PortConfig port = PortConfig.newBuilder()
+                .setTargetPort(80)
+                .setPublishedPort(8080)
+                .setPublishMode(PortConfig.PublishMode.HOST)
+                .build();
+        ReplicatedTestState world =
+                ControlFixtures.world(ControlFixtures.node("n1").build());
+        Scheduler scheduler = new Scheduler(world.state(), world.now());
+        Transaction transaction = world.begin();
+        for (int slot = 1; slot <= 3; slot++) {
+            Task.Builder task = ControlFixtures.task("t" + slot, web, slot)
+                    .setStatus(ControlFixtures.status(TaskState.PENDING, world.now()));
+            if (slot > 1) {
+                task.getEndpointBuilder().addPorts(port);
+            }
+            transaction.put(Kind.TASK, task.build());
+        }
+        transaction.events().forEach(event -> scheduler.observe(event, transaction.state()));
+
+        scheduler.act(transaction, world.now());
+
+        assertThat(transaction.state().tasksOfNode("n1"))
+                .extracting(Task::getId)
+                .containsExactlyInAnyOrder("t1", "t2");
     }
 
     @Test

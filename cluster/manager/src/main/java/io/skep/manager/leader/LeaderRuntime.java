@@ -138,7 +138,8 @@ public final class LeaderRuntime implements AutoCloseable {
         }
 
         Instant now(Instant clock, long nowNanos) {
-            Instant grown = last.plusNanos(nowNanos - lastNanos);
+            // No two steps share a time, because a new leader orders the tasks of a slot by their creation.
+            Instant grown = last.plusNanos(Math.max(1, nowNanos - lastNanos));
             last = clock.isAfter(grown) ? clock : grown;
             lastNanos = nowNanos;
             return last;

@@ -51,13 +51,12 @@ final class ConvergenceCheck {
         return found == null ? tasks(state) : found;
     }
 
-    /** Returns the tasks that run or are to run: once nothing is missing, they stay as they are. */
+    /** Returns the tasks that have not terminated, including those that are stopping; in a stable cluster they stay. */
     Set<String> liveTasks() {
         Set<String> found = new TreeSet<>();
         for (Task task : world.invariants().state().tasks().values()) {
-            if (task.getDesiredStateValue() <= TaskState.COMPLETE_VALUE
-                    && task.getStatus().getStateValue() <= TaskState.RUNNING_VALUE) {
-                found.add(task.getId() + " on " + task.getNodeId());
+            if (task.getStatus().getStateValue() <= TaskState.RUNNING_VALUE) {
+                found.add(task.getId() + " on " + task.getNodeId() + " desired " + task.getDesiredState());
             }
         }
         return found;

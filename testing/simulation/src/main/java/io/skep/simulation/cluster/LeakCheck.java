@@ -49,10 +49,10 @@ final class LeakCheck {
             "StatusReports.offers",
             "NodeWatch.waiters");
 
-    /** Calls between managers, which report now and then that all is well. */
-    private static final Set<String> UNDER_WAY_AT_REST = Set.of("CommandRouter.open");
+    /** The calls to the leader, which an idle manager makes to report its sessions. */
+    private static final String OPEN_CALLS = "CommandRouter.open";
 
-    private static final int UNDER_WAY_MAX = 4;
+    private static final int OPEN_CALLS_MAX = 4;
 
     /** What a leader keeps of the state, neither more nor less than there is. */
     private static final Set<String> FOLLOWS_FROM_STATE = Set.of(
@@ -109,11 +109,20 @@ final class LeakCheck {
                 + world.invariants().state().networks().size();
         int limit = 3 * objects + SPARE;
         Set<String> notFound = new TreeSet<>(EMPTY_AT_REST);
-        notFound.addAll(UNDER_WAY_AT_REST);
+        notFound.add(OPEN_CALLS);
+        // A manager that was removed has no leader, so each call that agents and its own retries make waits in vain.
+        int callsMax = part.consensus.leadership().leaderId() == null ? limit : OPEN_CALLS_MAX;
         walk(part.plane, (name, value) -> {
             notFound.remove(name);
-            int most = EMPTY_AT_REST.contains(name) ? 0 : UNDER_WAY_AT_REST.contains(name) ? UNDER_WAY_MAX : limit;
+            int most = EMPTY_AT_REST.contains(name) ? 0 : name.equals(OPEN_CALLS) ? callsMax : limit;
             require(manager, "entries in " + name, contentOf(value).size(), most);
+            if (name.equals(OPEN_CALLS)) {
+                long now = part.process.ticker().nanoTime();
+                long expired = contentOf(value).stream()
+                        .filter(call -> deadline(call) - now < 0)
+                        .count();
+                require(manager, "expired calls in " + name, (int) expired, 0);
+            }
         });
         if (part.consensus.leadership().ready() && !notFound.isEmpty()) {
             throw new IllegalStateException("the leak check names fields that no longer exist: " + notFound);
@@ -123,6 +132,16 @@ final class LeakCheck {
         require(manager, "timers", part.executor.timers() + part.control.timers(), 4 * nodes + 16);
         require(manager, "pending raft calls", part.consensus.waiting(), 4);
         require(manager, "connections", world.network().connections(), nodes * nodes + 4 * nodes);
+    }
+
+    private static long deadline(Object call) {
+        try {
+            Field deadline = call.getClass().getSuperclass().getDeclaredField("deadline");
+            deadline.setAccessible(true);
+            return deadline.getLong(call);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("the leak check names a field that no longer exists", e);
+        }
     }
 
     /**

@@ -269,6 +269,10 @@ final class SimulatedNode {
 
         @Override
         public void onSessionMessage(SessionMessage message) {
+            ManagerProcess local = manager;
+            if (local != null) {
+                local.plane.setReportedManagers(known.all());
+            }
             if (engine == null && message.getManagersCount() > 0) {
                 seeds = message.getManagersList().stream()
                         .map(WeightedPeer::getPeer)

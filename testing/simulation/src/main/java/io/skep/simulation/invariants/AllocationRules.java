@@ -183,6 +183,7 @@ public final class AllocationRules {
             int was = earlier.getEndpoint().getSpec().getPortsList().indexOf(asked.get(i));
             boolean kept = was < 0
                     || earlier.getEndpoint().getPorts(was).equals(port)
+                    || isRequested(earlier.getEndpoint().getPorts(was), asked)
                     || ofTasks.stream()
                             .anyMatch(endpoint -> endpoint.getPortsList().contains(port));
             boolean inRange = (port.getPublishedPort() >= DYNAMIC_FIRST && port.getPublishedPort() <= DYNAMIC_LAST)
@@ -194,6 +195,14 @@ public final class AllocationRules {
                         STABLE, TaskPredicates.name(service) + " is given port " + port.getPublishedPort());
             }
         }
+    }
+
+    /** Returns whether a spec explicitly publishes the number of a port, which a dynamic port then has to give up. */
+    private static boolean isRequested(PortConfig port, List<PortConfig> asked) {
+        return asked.stream()
+                .anyMatch(other -> other.getPublishMode() == PortConfig.PublishMode.INGRESS
+                        && other.getProtocol() == port.getProtocol()
+                        && other.getPublishedPort() == port.getPublishedPort());
     }
 
     private void checkTask(ClusterState state, CommittedChange.OfTask each) {

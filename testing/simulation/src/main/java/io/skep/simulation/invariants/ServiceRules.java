@@ -133,13 +133,15 @@ final class ServiceRules {
     private void checkBeginning(Commit commit, String id) {
         Task made = commit.after().tasks().get(id);
         Service service = made == null ? null : commit.after().services().get(made.getServiceId());
-        if (made == null
-                || service == null
-                || commit.before().tasks().get(id) != null
-                || standsForAnother(commit, service, made)) {
+        if (made == null || service == null || commit.before().tasks().get(id) != null) {
             return;
         }
         SlotHistory past = past(service, made);
+        if (standsForAnother(commit, service, made)) {
+            // It continues a task that did not complete, such as the old one beside a start-first task that did.
+            past.completed &= TaskPredicates.isJob(service);
+            return;
+        }
         if (isRolledBack(service)) {
             past.ends.clear();
             past.completed = false;

@@ -388,7 +388,7 @@ final class AccessCommand implements Runnable {
         public Integer call() throws IOException {
             Map<?, ?> answer = engine.post(PATH + "/check", Map.of("Name", name, "Groups", groups, "Words", words));
             if (!Boolean.TRUE.equals(answer.get("Allowed"))) {
-                terminal.out().println("no: " + JsonFields.text(answer, "Reason"));
+                terminal.out().println("no: " + JsonFields.message(answer, "Reason"));
                 return CommandLine.ExitCode.SOFTWARE;
             }
             terminal.out().println(answer.get("Rule") instanceof Map<?, ?> rule ? "yes, by rule: " + row(rule) : "yes");

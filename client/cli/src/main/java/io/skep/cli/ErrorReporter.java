@@ -47,16 +47,28 @@ final class ErrorReporter {
             }
             case IOException e -> print(err, describe(e));
             case UncheckedIOException e -> print(err, describe(Objects.requireNonNull(e.getCause())));
-            default -> {
-                if (debug) {
-                    print(err, "internal error; please report it with this output:");
-                    failure.printStackTrace(err);
-                } else {
-                    print(err, "internal error; run the command with " + DEBUG_VARIABLE + "=1 and report the output");
-                }
-            }
+            default -> reportInternalError(failure, err);
         }
         return CommandLine.ExitCode.SOFTWARE;
+    }
+
+    /** Runs the parsed command. picocli reports only exceptions, and would leave an error to the JVM's stack trace. */
+    int execute(CommandLine.ParseResult parsed) {
+        try {
+            return new CommandLine.RunLast().execute(parsed);
+        } catch (LinkageError | VirtualMachineError | AssertionError e) {
+            reportInternalError(e, parsed.commandSpec().commandLine().getErr());
+            return CommandLine.ExitCode.SOFTWARE;
+        }
+    }
+
+    private void reportInternalError(Throwable failure, PrintWriter err) {
+        if (debug) {
+            print(err, "internal error; please report it with this output:");
+            failure.printStackTrace(err);
+        } else {
+            print(err, "internal error; run the command with " + DEBUG_VARIABLE + "=1 and report the output");
+        }
     }
 
     private static String describe(IOException failure) {

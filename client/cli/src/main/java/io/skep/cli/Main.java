@@ -54,6 +54,7 @@ public final class Main implements Runnable {
                 .setOut(raw.out())
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
+                .setExecutionStrategy(failures::execute)
                 .setParameterExceptionHandler(failures::reportUsageError)
                 .setExecutionExceptionHandler(failures::reportFailure);
     }

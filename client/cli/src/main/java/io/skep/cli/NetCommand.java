@@ -102,14 +102,14 @@ final class NetCommand implements Runnable {
             return CommandLine.ExitCode.OK;
         }
         for (Map<?, ?> each : differences) {
-            out.println(JsonFields.text(each, "Where") + ": " + JsonFields.text(each, "What"));
+            out.println(JsonFields.text(each, "Where") + ": " + JsonFields.message(each, "What"));
             out.println("  > " + JsonFields.text(each, "WayOut"));
         }
         // One firewall usually blocks the paths to all nodes.
         Map<List<String>, List<String>> byFix = new LinkedHashMap<>();
         for (Map<?, ?> path : paths) {
             byFix.computeIfAbsent(JsonFields.texts(path, "Fix"), _ -> new ArrayList<>())
-                    .add(JsonFields.text(path, "Message"));
+                    .add(JsonFields.message(path, "Message"));
         }
         byFix.forEach((fix, messages) -> {
             messages.forEach(message -> out.println("data path: " + message));

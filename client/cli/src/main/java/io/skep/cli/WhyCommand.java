@@ -1,11 +1,13 @@
 package io.skep.cli;
 
+import static io.skep.cli.engine.JsonFields.message;
 import static io.skep.cli.engine.JsonFields.objects;
 import static io.skep.cli.engine.JsonFields.printable;
 import static io.skep.cli.engine.JsonFields.text;
 import static io.skep.cli.engine.JsonFields.texts;
 
 import io.skep.cli.engine.DaemonClient;
+import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
@@ -59,10 +61,10 @@ final class WhyCommand implements Callable<Integer> {
     }
 
     static void print(Map<?, ?> response, PrintWriter out) {
-        out.println(text(response, "Name") + ": " + text(response, "Summary"));
+        out.println(text(response, "Name") + ": " + message(response, "Summary"));
         for (Map<?, ?> finding : objects(response, "Findings")) {
             out.println();
-            out.println(names(finding, "Subjects") + ": " + text(finding, "Text"));
+            out.println(names(finding, "Subjects") + ": " + message(finding, "Text"));
             List<Map<?, ?>> nodes = objects(finding, "Nodes");
             int width = nodes.stream()
                     .mapToInt(node -> names(node, "Names").length())
@@ -71,10 +73,10 @@ final class WhyCommand implements Callable<Integer> {
             for (Map<?, ?> node : nodes) {
                 String who = names(node, "Names");
                 out.println("  " + who + " ".repeat(width - who.length()) + "  "
-                        + String.join("; ", texts(node, "Reasons")));
+                        + UserErrorText.clean(String.join("; ", texts(node, "Reasons"))));
             }
             for (Map<?, ?> hint : objects(finding, "Hints")) {
-                out.println("  > " + text(hint, "Text"));
+                out.println("  > " + message(hint, "Text"));
                 if (hint.get("Command") instanceof String commands) {
                     commands.lines().forEach(command -> out.println("      " + printable(command)));
                 }

@@ -42,7 +42,13 @@ class ErrorReporterTest {
                 .contains("IllegalStateException: broken invariant", "at io.skep.cli.");
     }
 
-    private static String errorOutput(Exception failure, Map<String, String> environment) {
+    @Test
+    void anErrorOfTheJvmIsOneLineToo() {
+        assertThat(errorOutput(new UnsatisfiedLinkError("no libc"), Map.of()))
+                .isEqualTo("skep: internal error; run the command with SKEP_DEBUG=1 and report the output\n");
+    }
+
+    private static String errorOutput(Throwable failure, Map<String, String> environment) {
         StringWriter err = new StringWriter();
         CommandContext terminal = new CommandContext(
                 new PrintWriter(new StringWriter()),
@@ -52,7 +58,10 @@ class ErrorReporterTest {
                 _ -> new char[0]);
         CommandLine skep = Main.commandLine(terminal);
         Callable<Integer> failing = () -> {
-            throw failure;
+            if (failure instanceof Error error) {
+                throw error;
+            }
+            throw (Exception) failure;
         };
         skep.addSubcommand("fail", new CommandLine(CommandLine.Model.CommandSpec.wrapWithoutInspection(failing)));
         // A subcommand that is added later does not inherit the stream.

@@ -8,6 +8,7 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,23 @@ class WhyCommandTest {
                               docker node update oak
                           > start ash
                         """);
+    }
+
+    @Test
+    void taskErrorsArePrintedWithoutRpcPrefixAndJavaClassNames() {
+        String error = "failed: rpc error: code = Unknown desc = java.io.IOException: disk full";
+
+        WhyCommand.print(
+                Map.of(
+                        "Name",
+                        "web",
+                        "Summary",
+                        error,
+                        "Findings",
+                        List.of(Map.of("Subjects", List.of("web.1"), "Text", error))),
+                new PrintWriter(out, true));
+
+        assertThat(out.toString()).isEqualTo("web: failed: disk full\n\nweb.1: failed: disk full\n");
     }
 
     @Test

@@ -58,13 +58,18 @@ public record BuildCacheFilter(List<String> filters, Instant before) {
 
     /** Forgets what is meant until the cache is within the limits; returns what is gone. */
     public List<CacheRecord> prune(Engine engine, Limits limits) {
+        return prune(engine, limits, _ -> true);
+    }
+
+    /** Prunes only those of the selected entries that also meet a condition. */
+    public List<CacheRecord> prune(Engine engine, Limits limits, Predicate<CacheRecord> condition) {
         List<CacheRecord> all = engine.buildCache();
         long usedBytes = all.stream().mapToLong(CacheRecord::sizeBytes).sum();
         long keptBytes = limits.keptBytes(
                 usedBytes, engine.settings().dataRoot().toFile().getUsableSpace());
         Set<String> unwanted = new HashSet<>();
         for (CacheRecord each : select(all)) {
-            if (keptBytes == 0 || usedBytes > keptBytes) {
+            if (condition.test(each) && (keptBytes == 0 || usedBytes > keptBytes)) {
                 unwanted.add(each.id());
                 usedBytes -= each.sizeBytes();
             }

@@ -68,7 +68,7 @@ public final class ConditionFindings {
         for (Map<?, ?> condition : JsonFields.objects(response, "Conditions")) {
             String node = condition.get("Node") instanceof String name ? "node " + name + ": " : "";
             String text =
-                    NodeCondition.text(JsonFields.text(condition, "Message"), String.valueOf(condition.get("Fix")));
+                    NodeCondition.text(JsonFields.message(condition, "Message"), String.valueOf(condition.get("Fix")));
             findings.add(DoctorFinding.warn(JsonFields.text(condition, "Type").replace('_', ' '), node + text, ""));
         }
         return findings.isEmpty() ? List.of(DoctorFinding.ok(SUBJECT, "no node conditions reported")) : findings;

@@ -126,7 +126,7 @@ public final class FirewallFindings {
         List<DoctorFinding> findings = new ArrayList<>();
         for (Map<?, ?> path : JsonFields.objects(answer, "Paths")) {
             findings.add(DoctorFinding.fail(
-                    PATHS, JsonFields.text(path, "Message"), String.join(COMMAND, JsonFields.texts(path, "Fix"))));
+                    PATHS, JsonFields.message(path, "Message"), String.join(COMMAND, JsonFields.texts(path, "Fix"))));
         }
         return findings.isEmpty() ? List.of(DoctorFinding.ok(PATHS, "no path to another node is blocked")) : findings;
     }

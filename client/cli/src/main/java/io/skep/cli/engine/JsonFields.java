@@ -1,6 +1,7 @@
 package io.skep.cli.engine;
 
 import io.skep.common.ControlCharacters;
+import io.skep.dashboard.UserErrorText;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,11 @@ public final class JsonFields {
 
     public static String text(Map<?, ?> object, String key) {
         return printable(object.get(key));
+    }
+
+    /** Reads a sentence that may quote an error, such as a task's, without gRPC prefixes and Java class names. */
+    public static String message(Map<?, ?> object, String key) {
+        return printable(UserErrorText.clean(String.valueOf(object.get(key))));
     }
 
     public static List<String> texts(Map<?, ?> object, String key) {

@@ -119,7 +119,7 @@ public final class AuditLog {
             return bounded(
                     body.has("Remove")
                             ? "remove " + body.text("Remove")
-                            : "enabled: " + body.flag("Enabled")
+                            : "enabled: " + (body.has("Enabled") ? body.flag("Enabled") : "unchanged")
                                     + (body.flag("RemoveImages") ? ", remove all images" : ""));
         }
         return bounded(body.text("Name"));

@@ -77,7 +77,10 @@ public final class RegistryAdminEndpoints {
             RegistryTable.remove(clusterProvider.cluster(), state, image);
             return Reply.json(JsonOut.object(_ -> {}));
         }
-        Registry.Builder settings = RegistryTable.settings(state).toBuilder().setEnabled(in.flag("Enabled"));
+        Registry.Builder settings = RegistryTable.settings(state).toBuilder();
+        if (in.has("Enabled")) {
+            settings.setEnabled(in.flag("Enabled"));
+        }
         if (in.has("Port")) {
             settings.setPort(in.unsigned32("Port"));
         }

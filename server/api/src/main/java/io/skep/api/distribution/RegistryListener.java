@@ -16,6 +16,7 @@ public final class RegistryListener {
     private final Opener opener;
     private volatile int wanted;
     private int open;
+    private String loggedFailure = "";
     private Runnable closer = () -> {};
 
     /** Opens a listener on a loopback port. */
@@ -52,14 +53,18 @@ public final class RegistryListener {
             Channel channel = opener.listen(port);
             closer = () -> channel.close().awaitUninterruptibly();
             open = port;
+            loggedFailure = "";
             LOG.info("registry: listening on localhost:{}", port);
         } catch (IOException e) {
-            LOG.error(
-                    "registry: failed to listen on localhost:{}: {}; stop the process that uses the port, or"
-                            + " run \"skep registry up --port PORT\"",
-                    port,
-                    e.getMessage());
-            // To be tried again.
+            String failure = "localhost:" + port + ": " + e.getMessage();
+            if (!failure.equals(loggedFailure)) {
+                loggedFailure = failure;
+                LOG.error(
+                        "registry: failed to listen on {}; stop the process that uses the port, or"
+                                + " run \"skep registry up --port PORT\"",
+                        failure);
+            }
+            // The next reconcile retries.
             wanted = 0;
         }
     }

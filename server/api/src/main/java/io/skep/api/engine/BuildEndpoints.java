@@ -26,7 +26,6 @@ import io.skep.image.oci.Reference;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -72,10 +72,11 @@ public final class BuildEndpoints {
 
     private Reply prune(Call call) {
         Filters filters = call.filters("until", "id", "type", "description");
-        List<String> conditions = new ArrayList<>();
-        for (String field : List.of("id", "type", "description")) {
-            filters.get(field).forEach(value -> conditions.add(field + (field.equals("id") ? "~=" : "==") + value));
-        }
+        // The values of one filter are alternatives; different filters must all match.
+        Predicate<BuildWorkspace.CacheRecord> matching = entry ->
+                (filters.get("id").isEmpty() || filters.get("id").stream().anyMatch(entry.id()::contains))
+                        && filters.matchesExactly("type", entry.type())
+                        && filters.matchesExactly("description", entry.description());
         BuildCacheFilter.Limits limits = new BuildCacheFilter.Limits(
                 Math.max(number(call, "keep-storage"), number(call, "reserved-space")),
                 number(call, "max-used-space"),
@@ -85,8 +86,8 @@ public final class BuildEndpoints {
         Instant before = until.isEmpty()
                 ? Instant.MAX
                 : TimeParameters.parseTimeOrDuration("until", until.iterator().next(), now);
-        List<BuildWorkspace.CacheRecord> pruned = new BuildCacheFilter(List.of(String.join(",", conditions)), before)
-                .prune(engineProvider.engine(), limits);
+        List<BuildWorkspace.CacheRecord> pruned =
+                new BuildCacheFilter(List.of(), before).prune(engineProvider.engine(), limits, matching);
         return Reply.json(JsonOut.object(out -> {
             out.tree(
                     "CachesDeleted",

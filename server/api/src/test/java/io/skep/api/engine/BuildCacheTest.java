@@ -4,11 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.DockerCli;
 import io.skep.api.EngineFixture;
+import io.skep.api.SocketApi;
+import io.skep.engine.workspace.BuildWorkspace.CacheRecord;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -127,6 +132,32 @@ class BuildCacheTest {
         assertThat(docker.ok("buildx", "prune", "-af")).contains("Total:");
         assertThat(docker.ok("system", "df", "--format", "{{.Type}} {{.TotalCount}}"))
                 .contains("Build Cache 0");
+    }
+
+    @Test
+    void pruneMatchesAnyValueOfAFilterAndAllFilters() throws Exception {
+        docker.ok("buildx", "build", context.toString());
+        List<String> ids = cacheIds();
+        assertThat(ids).hasSize(3);
+        String twoIds = "\"id\":[\"" + ids.get(0) + "\",\"" + ids.get(1) + "\"]";
+
+        prune("{" + twoIds + ",\"type\":[\"exec.cachemount\"]}");
+        assertThat(cacheIds()).containsExactlyInAnyOrderElementsOf(ids);
+
+        prune("{" + twoIds + ",\"type\":[\"exec.cachemount\",\"regular\"]}");
+        assertThat(cacheIds()).containsExactly(ids.get(2));
+    }
+
+    private List<String> cacheIds() {
+        return served.engine.buildCache().stream().map(CacheRecord::id).toList();
+    }
+
+    private void prune(String filters) throws Exception {
+        String path = "/build/prune?filters=" + URLEncoder.encode(filters, StandardCharsets.UTF_8);
+        assertThat(new SocketApi(served.socket())
+                        .send("POST", path, "", Duration.ofSeconds(60))
+                        .status())
+                .isEqualTo(200);
     }
 
     @Test

@@ -2,8 +2,8 @@ package io.skep.api;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.BlockingClientCall;
-import io.skep.api.http.TimeParameters;
 import io.skep.api.json.EnumNames;
+import io.skep.common.Times;
 import io.skep.control.ControlLoop;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
@@ -165,7 +165,7 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
         if (!transaction.events().isEmpty() || step.outcomes().stream().anyMatch(outcome -> outcome.result() != null)) {
             LogEntry entry = LogEntry.newBuilder()
                     .setBaseVersion(head.version())
-                    .setAt(TimeParameters.of(now))
+                    .setAt(Times.of(now))
                     .addTransactions(transaction.toLog())
                     .build();
             store.apply(head.version() + 1, entry.toByteString());
@@ -222,7 +222,7 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
                                 .addUpdates(ReportTaskStatus.TaskStatusUpdate.newBuilder()
                                         .setTaskId(task.getId())
                                         .setStatus(TaskStatus.newBuilder()
-                                                .setTimestamp(TimeParameters.of(Instant.now()))
+                                                .setTimestamp(Times.of(Instant.now()))
                                                 .setState(state)
                                                 .setMessage(EnumNames.lower(state))
                                                 .setContainer(ContainerStatus.newBuilder()
@@ -239,7 +239,7 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
                                 .setServiceId(task.getServiceId())
                                 .setTaskId(task.getId())
                                 .setNodeId(task.getNodeId()))
-                        .setTimestamp(TimeParameters.of(Instant.parse("2026-01-02T03:04:05.006Z")))
+                        .setTimestamp(Times.of(Instant.parse("2026-01-02T03:04:05.006Z")))
                         .setStream(stream)
                         .setData(ByteString.copyFromUtf8(line)))
                 .build());

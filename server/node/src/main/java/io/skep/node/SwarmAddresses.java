@@ -1,5 +1,6 @@
 package io.skep.node;
 
+import io.skep.common.HostAndPort;
 import io.skep.node.SwarmException.Kind;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -44,9 +45,7 @@ record SwarmAddresses(List<Interface> interfaces) {
 
         @Override
         public String toString() {
-            return host instanceof Inet4Address
-                    ? host.getHostAddress() + ":" + port
-                    : "[" + host.getHostAddress() + "]:" + port;
+            return new HostAndPort(host.getHostAddress(), port).toString();
         }
     }
 
@@ -135,14 +134,9 @@ record SwarmAddresses(List<Interface> interfaces) {
 
     /** Returns the address of a manager with the port that is meant without one. */
     static String withPort(String address) {
-        boolean hasPort = address.startsWith("[")
-                ? !address.endsWith("]")
-                : address.indexOf(':') >= 0 && address.indexOf(':') == address.lastIndexOf(':');
-        if (hasPort) {
-            return address;
-        }
-        boolean bare = address.indexOf(':') >= 0 && !address.startsWith("[");
-        return (bare ? "[" + address + "]" : address) + ":" + PORT_DEFAULT;
+        return HostAndPort.hasPort(address)
+                ? address
+                : HostAndPort.parse(address, PORT_DEFAULT).toString();
     }
 
     /** Returns whether the machine has this address. */
@@ -223,27 +217,13 @@ record SwarmAddresses(List<Interface> interfaces) {
     }
 
     private Optional<HostPort> parse(String text, int portDefault) {
-        int colon = text.lastIndexOf(':');
-        boolean bracketed = text.startsWith("[");
-        boolean single = colon >= 0 && text.indexOf(':') == colon;
-        boolean hasPort = single || (bracketed && colon > 0 && text.charAt(colon - 1) == ']');
-        String name = hasPort ? text.substring(0, colon) : text;
-        if (bracketed && name.endsWith("]")) {
-            name = name.substring(1, name.length() - 1);
+        HostAndPort parsed;
+        try {
+            parsed = HostAndPort.parse(text, portDefault);
+        } catch (IllegalArgumentException _) {
+            return Optional.empty();
         }
-        int port = portDefault;
-        if (hasPort) {
-            try {
-                port = Integer.parseInt(text.substring(colon + 1));
-            } catch (NumberFormatException e) {
-                return Optional.empty();
-            }
-            if (port < 0 || port > 65_535) {
-                return Optional.empty();
-            }
-        }
-        int chosen = port;
-        return host(name).map(host -> new HostPort(host, chosen));
+        return host(parsed.host()).map(host -> new HostPort(host, parsed.port()));
     }
 
     private Optional<InetAddress> host(String text) {

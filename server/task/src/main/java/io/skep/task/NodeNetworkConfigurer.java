@@ -4,6 +4,7 @@ import io.skep.agent.ca.Enrolment;
 import io.skep.agent.exec.ClusterNetworkConfig;
 import io.skep.agent.exec.NodeAddresses;
 import io.skep.common.EngineException;
+import io.skep.common.HostAndPort;
 import io.skep.common.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.network.Networks;
@@ -152,8 +153,6 @@ final class NodeNetworkConfigurer {
 
     /** Returns the host of an address such as 192.168.1.11:2377 or [fd00::1]:2377. */
     private static InetAddress host(String address) {
-        int colon = address.lastIndexOf(':');
-        String host = address.substring(0, colon);
-        return Subnet.address(host.startsWith("[") ? host.substring(1, host.length() - 1) : host);
+        return Subnet.address(HostAndPort.parse(address, 0).host());
     }
 }

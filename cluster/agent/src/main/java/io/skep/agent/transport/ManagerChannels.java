@@ -18,6 +18,7 @@ import io.skep.certs.swarm.PeerClock;
 import io.skep.certs.swarm.TrustRoot;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
+import io.skep.common.HostAndPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -161,13 +162,6 @@ public final class ManagerChannels {
 
     /** Parses host:port, with 2377 as the default port, and resolves the host name. */
     public static InetSocketAddress parse(String address) {
-        int colon = address.lastIndexOf(':');
-        boolean hasPort = colon >= 0
-                && (address.indexOf(':') == colon || (address.startsWith("[") && address.charAt(colon - 1) == ']'));
-        String host = hasPort ? address.substring(0, colon) : address;
-        if (host.startsWith("[") && host.endsWith("]")) {
-            host = host.substring(1, host.length() - 1);
-        }
-        return new InetSocketAddress(host, hasPort ? Integer.parseInt(address.substring(colon + 1)) : PORT_DEFAULT);
+        return HostAndPort.parse(address, PORT_DEFAULT).resolve();
     }
 }

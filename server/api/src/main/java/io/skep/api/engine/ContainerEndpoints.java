@@ -16,6 +16,7 @@ import io.skep.api.json.RecordJson;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineException;
 import io.skep.common.OutputStreamKind;
+import io.skep.common.Times;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerAttachment;
 import io.skep.engine.container.Containers;
@@ -424,7 +425,7 @@ public final class ContainerEndpoints {
 
     private static @Nullable Instant time(Call call, String name) {
         String text = call.query(name);
-        return text.isEmpty() || text.equals("0") ? null : TimeParameters.instant(TimeParameters.parse(name, text));
+        return text.isEmpty() || text.equals("0") ? null : Times.of(TimeParameters.parse(name, text));
     }
 
     /** Signals that the client of a log stream disconnected, as opposed to a failure to read the log. */
@@ -472,7 +473,7 @@ public final class ContainerEndpoints {
         private void add(LogLine line, ByteArrayOutputStream frames) {
             String before = "";
             if (!going.contains(line.stream())) {
-                before = (timestamps ? StreamFrames.timestamp(line.time()) + " " : "")
+                before = (timestamps ? Times.formatFixedWidth(line.time()) + " " : "")
                         + (details ? StreamFrames.details(line.attributes()) + " " : "");
             }
             ByteString text = line.text();

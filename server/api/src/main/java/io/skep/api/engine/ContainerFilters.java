@@ -3,9 +3,9 @@ package io.skep.api.engine;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
-import io.skep.api.http.TimeParameters;
 import io.skep.api.json.ContainerJson;
 import io.skep.common.EngineException;
+import io.skep.common.Times;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
@@ -103,7 +103,7 @@ public final class ContainerFilters {
         Set<String> descendants = filters.has("ancestor") ? descendants(all, engine.images()) : Set.of();
         return all.stream()
                 .filter(container -> {
-                    Instant made = TimeParameters.instant(container.record().getCreated());
+                    Instant made = Times.of(container.record().getCreated());
                     return (before.equals(Instant.MIN) || made.isBefore(before))
                             && (since.equals(Instant.MIN) || made.isAfter(since));
                 })
@@ -116,8 +116,7 @@ public final class ContainerFilters {
     private Instant created(String key, Containers containers) {
         Instant found = Instant.MIN;
         for (String reference : filters.get(key)) {
-            found = TimeParameters.instant(
-                    containers.require(reference).record().getCreated());
+            found = Times.of(containers.require(reference).record().getCreated());
         }
         return found;
     }

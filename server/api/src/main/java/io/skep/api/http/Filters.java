@@ -1,6 +1,7 @@
 package io.skep.api.http;
 
 import com.google.protobuf.Timestamp;
+import io.skep.common.Times;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Collections;
@@ -168,7 +169,7 @@ public record Filters(Map<String, Set<String>> values) {
     public BiPredicate<Map<String, String>, Timestamp> prunePredicate() {
         Timestamp until = get("until").stream()
                 .findFirst()
-                .map(text -> TimeParameters.of(TimeParameters.parseTimeOrDuration("until", text, Instant.now())))
+                .map(text -> Times.of(TimeParameters.parseTimeOrDuration("until", text, Instant.now())))
                 .orElse(null);
         return (labels, created) ->
                 matchesPruneLabels(labels) && (until == null || TimeParameters.compare(created, until) < 0);

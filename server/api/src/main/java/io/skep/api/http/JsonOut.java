@@ -5,11 +5,9 @@ import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
 import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;
+import io.skep.common.Times;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
@@ -28,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 public final class JsonOut {
     private static final JsonStream STREAM =
             JsonStream.builder().serializeNulls(true).serializeEmpty(true).build();
-    private static final DateTimeFormatter SECONDS = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss");
     private static final String ZERO_TIME = "0001-01-01T00:00:00Z";
 
     private final BytesJsonWriter writer = STREAM.bufferedWriterAsBytes();
@@ -285,20 +282,6 @@ public final class JsonOut {
 
     /** Returns the time as Go prints it: RFC 3339 in UTC with as many digits of the second as needed. */
     public static String timeText(Timestamp value) {
-        if (value.getSeconds() == 0 && value.getNanos() == 0) {
-            return ZERO_TIME;
-        }
-        String text = Instant.ofEpochSecond(value.getSeconds())
-                .atOffset(ZoneOffset.UTC)
-                .format(SECONDS);
-        if (value.getNanos() == 0) {
-            return text + "Z";
-        }
-        String digits = String.format("%09d", value.getNanos());
-        int end = digits.length();
-        while (digits.charAt(end - 1) == '0') {
-            end--;
-        }
-        return text + "." + digits.substring(0, end) + "Z";
+        return value.getSeconds() == 0 && value.getNanos() == 0 ? ZERO_TIME : Times.format(Times.of(value));
     }
 }

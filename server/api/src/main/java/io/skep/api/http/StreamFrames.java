@@ -7,9 +7,6 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +18,6 @@ public final class StreamFrames {
     public static final int STDERR = 2;
     public static final int SYSTEM_ERROR = 3;
 
-    private static final DateTimeFormatter NANOS = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSS'Z'");
     private static final int HEADER_BYTES = 8;
 
     private StreamFrames() {}
@@ -31,11 +27,6 @@ public final class StreamFrames {
         return terminal || call.version().before(1, 42)
                 ? "application/vnd.docker.raw-stream"
                 : "application/vnd.docker.multiplexed-stream";
-    }
-
-    /** Returns a time as lines of a log have it. */
-    public static String timestamp(Instant time) {
-        return time.atOffset(ZoneOffset.UTC).format(NANOS);
     }
 
     /** Returns what a log says beside a line, as one word. */

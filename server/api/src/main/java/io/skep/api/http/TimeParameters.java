@@ -1,6 +1,7 @@
 package io.skep.api.http;
 
 import com.google.protobuf.Timestamp;
+import io.skep.common.Times;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -42,7 +43,7 @@ public final class TimeParameters {
                         .setNanos(nanos)
                         .build();
             }
-            return of(parseRfc3339(text));
+            return Times.of(parseRfc3339(text));
         } catch (DateTimeException | NumberFormatException e) {
             throw new ApiException(
                     400,
@@ -69,7 +70,7 @@ public final class TimeParameters {
     public static Instant parseTimeOrDuration(String name, String text, Instant now) {
         Matcher whole = AGO.matcher(text);
         if (text.isEmpty() || !whole.matches()) {
-            return instant(parse(name, text));
+            return Times.of(parse(name, text));
         }
         Duration ago = Duration.ZERO;
         Matcher part = AGO_PART.matcher(text);
@@ -88,17 +89,6 @@ public final class TimeParameters {
             case "ms" -> 1_000_000L;
             default -> 1_000L;
         };
-    }
-
-    public static Timestamp of(Instant instant) {
-        return Timestamp.newBuilder()
-                .setSeconds(instant.getEpochSecond())
-                .setNanos(instant.getNano())
-                .build();
-    }
-
-    public static Instant instant(Timestamp time) {
-        return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
     }
 
     public static int compare(Timestamp a, Timestamp b) {

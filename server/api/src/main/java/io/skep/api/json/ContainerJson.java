@@ -2,8 +2,8 @@ package io.skep.api.json;
 
 import com.google.protobuf.Timestamp;
 import io.skep.api.http.JsonOut;
-import io.skep.api.http.TimeParameters;
 import io.skep.common.ApiVersion;
+import io.skep.common.Times;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
@@ -109,7 +109,7 @@ public final class ContainerJson {
     }
 
     private static String since(Timestamp time, Instant now) {
-        return humanDuration(Duration.between(TimeParameters.instant(time), now));
+        return humanDuration(Duration.between(Times.of(time), now));
     }
 
     /** Returns a duration as Docker tells it to people. */

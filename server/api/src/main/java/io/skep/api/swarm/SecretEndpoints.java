@@ -1,15 +1,19 @@
 package io.skep.api.swarm;
 
+import com.google.protobuf.Message;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
+import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.SecretJson;
 import io.skep.store.Kind;
 import io.skep.wire.Annotations;
+import io.skep.wire.Command;
+import io.skep.wire.CommandResult;
 import io.skep.wire.Config;
 import io.skep.wire.ConfigSpec;
 import io.skep.wire.CreateConfigRequest;
@@ -22,119 +26,124 @@ import io.skep.wire.UpdateConfigRequest;
 import io.skep.wire.UpdateSecretRequest;
 import io.skep.wire.Version;
 import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
-/** {@code /secrets} and {@code /configs}. */
+/** {@code /secrets} and {@code /configs}, which differ only in their JSON and their commands. */
 public final class SecretEndpoints {
+    private static final Resource<Secret, SecretSpec> SECRETS = new Resource<>(
+            Kind.SECRET,
+            secret -> !secret.getInternal(),
+            secret -> secret.getSpec().getAnnotations(),
+            SecretJson::readSecret,
+            SecretJson::write,
+            (command, spec) ->
+                    command.setCreateSecret(CreateSecretRequest.newBuilder().setSpec(spec)),
+            CommandResult::getSecret,
+            (command, id, version, spec) -> command.setUpdateSecret(UpdateSecretRequest.newBuilder()
+                    .setSecretId(id)
+                    .setSecretVersion(version)
+                    .setSpec(spec)),
+            (command, id) ->
+                    command.setRemoveSecret(RemoveSecretRequest.newBuilder().setSecretId(id)));
+
+    private static final Resource<Config, ConfigSpec> CONFIGS = new Resource<>(
+            Kind.CONFIG,
+            _ -> true,
+            config -> config.getSpec().getAnnotations(),
+            SecretJson::readConfig,
+            SecretJson::write,
+            (command, spec) ->
+                    command.setCreateConfig(CreateConfigRequest.newBuilder().setSpec(spec)),
+            CommandResult::getConfig,
+            (command, id, version, spec) -> command.setUpdateConfig(UpdateConfigRequest.newBuilder()
+                    .setConfigId(id)
+                    .setConfigVersion(version)
+                    .setSpec(spec)),
+            (command, id) ->
+                    command.setRemoveConfig(RemoveConfigRequest.newBuilder().setConfigId(id)));
+
     private final ClusterProvider clusterProvider;
 
-    public SecretEndpoints(ClusterProvider gate) {
-        this.clusterProvider = gate;
+    /** The parts that are specific to objects of type {@code T} with specs of type {@code S}. */
+    private record Resource<T extends Message, S>(
+            Kind<T> kind,
+            Predicate<T> listed,
+            Function<T, Annotations> annotations,
+            Function<JsonIn, S> reader,
+            BiConsumer<JsonOut, T> writer,
+            BiConsumer<Command.Builder, S> create,
+            Function<CommandResult, T> created,
+            Update<S> update,
+            BiConsumer<Command.Builder, String> remove) {}
+
+    @FunctionalInterface
+    private interface Update<S> {
+        void fill(Command.Builder command, String id, Version version, S spec);
+    }
+
+    public SecretEndpoints(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/secrets", this::listSecrets);
-        router.add("POST", "/secrets/create", this::createSecret);
-        router.add("GET", "/secrets/{id}", this::inspectSecret);
-        router.add("DELETE", "/secrets/{id}", this::removeSecret);
-        router.add("POST", "/secrets/{id}/update", this::updateSecret);
-        router.add("GET", "/configs", this::listConfigs);
-        router.add("POST", "/configs/create", this::createConfig);
-        router.add("GET", "/configs/{id}", this::inspectConfig);
-        router.add("DELETE", "/configs/{id}", this::removeConfig);
-        router.add("POST", "/configs/{id}/update", this::updateConfig);
+        add(router, "/secrets", SECRETS);
+        add(router, "/configs", CONFIGS);
     }
 
-    private Reply listSecrets(Call call) {
+    private <T extends Message, S> void add(Router router, String path, Resource<T, S> resource) {
+        router.add("GET", path, call -> list(resource, call));
+        router.add("POST", path + "/create", call -> create(resource, call));
+        router.add("GET", path + "/{id}", call -> inspect(resource, call));
+        router.add("DELETE", path + "/{id}", call -> remove(resource, call));
+        router.add("POST", path + "/{id}/update", call -> update(resource, call));
+    }
+
+    private <T extends Message, S> Reply list(Resource<T, S> resource, Call call) {
         Filters filters = call.filters("id", "label", "name", "names");
-        List<Secret> secrets = ObjectLookup.list(
+        List<T> objects = ObjectLookup.list(
                 clusterProvider.cluster().read(),
-                Kind.SECRET,
-                secret -> !secret.getInternal()
-                        && matches(filters, secret.getId(), secret.getSpec().getAnnotations()));
-        return Reply.json(JsonOut.array(secrets, SecretJson::write));
+                resource.kind(),
+                object -> resource.listed().test(object)
+                        && matches(
+                                filters,
+                                resource.kind().id(object),
+                                resource.annotations().apply(object)));
+        return Reply.json(JsonOut.array(objects, resource.writer()));
     }
 
-    private Reply createSecret(Call call) {
-        SecretSpec spec = SecretJson.readSecret(call.json());
-        String id = clusterProvider
-                .execute(command ->
-                        command.setCreateSecret(CreateSecretRequest.newBuilder().setSpec(spec)))
-                .getSecret()
-                .getId();
+    private <T extends Message, S> Reply create(Resource<T, S> resource, Call call) {
+        S spec = resource.reader().apply(call.json());
+        CommandResult result =
+                clusterProvider.execute(command -> resource.create().accept(command, spec));
+        String id = resource.kind().id(resource.created().apply(result));
         return Reply.json(201, JsonOut.object(out -> out.text("ID", id)));
     }
 
-    private Secret secret(Call call) {
-        return ObjectLookup.find(clusterProvider.cluster().read(), Kind.SECRET, call.path("id"));
+    private <T extends Message, S> Reply inspect(Resource<T, S> resource, Call call) {
+        T object = find(resource.kind(), call);
+        return Reply.json(JsonOut.object(out -> resource.writer().accept(out, object)));
     }
 
-    private Reply inspectSecret(Call call) {
-        Secret secret = secret(call);
-        return Reply.json(JsonOut.object(out -> SecretJson.write(out, secret)));
-    }
-
-    private Reply removeSecret(Call call) {
-        String id = secret(call).getId();
-        clusterProvider.execute(command ->
-                command.setRemoveSecret(RemoveSecretRequest.newBuilder().setSecretId(id)));
+    private <T extends Message, S> Reply remove(Resource<T, S> resource, Call call) {
+        String id = resource.kind().id(find(resource.kind(), call));
+        clusterProvider.execute(command -> resource.remove().accept(command, id));
         return Reply.empty(204);
     }
 
-    private Reply updateSecret(Call call) {
-        SecretSpec spec = SecretJson.readSecret(call.json());
-        long version = call.versionIndex("secret");
-        String id = secret(call).getId();
-        clusterProvider.execute(command -> command.setUpdateSecret(UpdateSecretRequest.newBuilder()
-                .setSecretId(id)
-                .setSecretVersion(Version.newBuilder().setIndex(version))
-                .setSpec(spec)));
+    private <T extends Message, S> Reply update(Resource<T, S> resource, Call call) {
+        S spec = resource.reader().apply(call.json());
+        Version version = Version.newBuilder()
+                .setIndex(call.versionIndex(resource.kind().toString()))
+                .build();
+        String id = resource.kind().id(find(resource.kind(), call));
+        clusterProvider.execute(command -> resource.update().fill(command, id, version, spec));
         return Reply.empty(200);
     }
 
-    private Reply listConfigs(Call call) {
-        Filters filters = call.filters("id", "label", "name", "names");
-        List<Config> configs = ObjectLookup.list(
-                clusterProvider.cluster().read(),
-                Kind.CONFIG,
-                config -> matches(filters, config.getId(), config.getSpec().getAnnotations()));
-        return Reply.json(JsonOut.array(configs, SecretJson::write));
-    }
-
-    private Reply createConfig(Call call) {
-        ConfigSpec spec = SecretJson.readConfig(call.json());
-        String id = clusterProvider
-                .execute(command ->
-                        command.setCreateConfig(CreateConfigRequest.newBuilder().setSpec(spec)))
-                .getConfig()
-                .getId();
-        return Reply.json(201, JsonOut.object(out -> out.text("ID", id)));
-    }
-
-    private Config config(Call call) {
-        return ObjectLookup.find(clusterProvider.cluster().read(), Kind.CONFIG, call.path("id"));
-    }
-
-    private Reply inspectConfig(Call call) {
-        Config config = config(call);
-        return Reply.json(JsonOut.object(out -> SecretJson.write(out, config)));
-    }
-
-    private Reply removeConfig(Call call) {
-        String id = config(call).getId();
-        clusterProvider.execute(command ->
-                command.setRemoveConfig(RemoveConfigRequest.newBuilder().setConfigId(id)));
-        return Reply.empty(204);
-    }
-
-    private Reply updateConfig(Call call) {
-        ConfigSpec spec = SecretJson.readConfig(call.json());
-        long version = call.versionIndex("config");
-        String id = config(call).getId();
-        clusterProvider.execute(command -> command.setUpdateConfig(UpdateConfigRequest.newBuilder()
-                .setConfigId(id)
-                .setConfigVersion(Version.newBuilder().setIndex(version))
-                .setSpec(spec)));
-        return Reply.empty(200);
+    private <T extends Message> T find(Kind<T> kind, Call call) {
+        return ObjectLookup.find(clusterProvider.cluster().read(), kind, call.path("id"));
     }
 
     private static boolean matches(Filters filters, String id, Annotations annotations) {

@@ -9,6 +9,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.StreamFrames;
 import io.skep.api.http.TimeParameters;
+import io.skep.common.Times;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -179,7 +180,7 @@ public final class ServiceLogEndpoints {
     }
 
     private static String timestamp(Timestamp time) {
-        return StreamFrames.timestamp(TimeParameters.instant(time));
+        return Times.formatFixedWidth(Times.of(time));
     }
 
     private static String details(LogMessage message) {

@@ -1,8 +1,8 @@
 package io.skep.api.system;
 
 import com.google.protobuf.Timestamp;
-import io.skep.api.http.TimeParameters;
 import io.skep.common.EngineEvent;
+import io.skep.common.Times;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.Commit;
 import io.skep.store.Event;
@@ -74,7 +74,7 @@ public final class EventBuffer implements AutoCloseable {
             if (!tellsTasks && event.object() instanceof Task) {
                 continue;
             }
-            EventMessage message = EventMessage.of(event, TimeParameters.of(Instant.now()));
+            EventMessage message = EventMessage.of(event, Times.of(Instant.now()));
             if (message != null) {
                 messages.add(message);
             }

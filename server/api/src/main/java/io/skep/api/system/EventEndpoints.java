@@ -10,6 +10,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TimeParameters;
 import io.skep.common.ApiVersion;
+import io.skep.common.Times;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.time.Instant;
@@ -57,7 +58,7 @@ public final class EventEndpoints {
                             + ")");
         }
         events.follow(clusterProvider.clusterOrNull());
-        Instant end = until == null ? Instant.now().plus(FOREVER) : TimeParameters.instant(until);
+        Instant end = until == null ? Instant.now().plus(FOREVER) : Times.of(until);
         String contentType = contentType(call);
         return new Reply.Streamed(200, contentType, out -> {
             try (EventBuffer.Listener listener =

@@ -4,10 +4,10 @@ import com.google.protobuf.Timestamp;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
-import io.skep.api.http.TimeParameters;
 import io.skep.api.json.EnumNames;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineEvent;
+import io.skep.common.Times;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.wire.Config;
@@ -55,13 +55,7 @@ public record EventMessage(
     /** Returns the message about something that happened to a part of the engine. */
     static EventMessage of(EngineEvent event) {
         return new EventMessage(
-                event.type(),
-                event.action(),
-                event.id(),
-                event.attributes(),
-                TimeParameters.of(event.time()),
-                LOCAL,
-                Map.of());
+                event.type(), event.action(), event.id(), event.attributes(), Times.of(event.time()), LOCAL, Map.of());
     }
 
     /** Returns the message about a change, or null when changes of that kind are not told. */

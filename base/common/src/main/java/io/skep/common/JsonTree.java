@@ -1,9 +1,7 @@
 package io.skep.common;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,25 +9,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A strict RFC 8259 parser that produces maps, lists, strings, decimals, booleans and null.
+ * Reads JSON into maps, lists, strings, decimals, booleans and null.
  *
- * <p>Strings have no length limit. Nesting is limited to {@value #DEPTH_MAX} levels and numbers to
- * {@value #NUMBER_LENGTH_MAX} characters. As in Go, the last of several fields with the same name wins, and invalid
- * Unicode becomes U+FFFD.
+ * <p>Nesting is limited to {@value #DEPTH_MAX} levels. As in Go, the last of several fields with the same name wins.
  */
 public final class JsonTree {
     /** Deeper than any document of Docker's or of a registry. */
     public static final int DEPTH_MAX = 64;
 
-    private static final int NUMBER_LENGTH_MAX = 1000;
-    private static final byte[] REPLACEMENT_CHARACTER = "\uFFFD".getBytes(StandardCharsets.UTF_8);
+    /** Stands for null while parsing, because the parser's values are not nullable. */
+    private static final Object NULL = new Object();
 
-    private final byte[] text;
-    private int index;
-
-    private JsonTree(byte[] text) {
-        this.text = text;
-    }
+    private JsonTree() {}
 
     /**
      * Reads a text that is one value.
@@ -37,211 +28,68 @@ public final class JsonTree {
      * @throws IOException when it is not; the message says what is wrong and where
      */
     public static @Nullable Object read(byte[] text) throws IOException {
-        JsonTree tree = new JsonTree(text);
-        Object value = tree.value(0);
-        tree.skipSpace();
-        if (tree.index < text.length) {
-            throw new IOException("unexpected content after JSON");
+        try {
+            return unwrap(JsonParser.parse(text, DEPTH_MAX, new PlainValues()));
+        } catch (JsonParser.SyntaxException e) {
+            throw new IOException(describe(e));
         }
-        return value;
     }
 
-    private @Nullable Object value(int depth) throws IOException {
-        if (depth > DEPTH_MAX) {
-            throw syntaxError("nesting exceeds " + DEPTH_MAX + " levels");
-        }
-        skipSpace();
-        return switch (peek()) {
-            case '{' -> object(depth);
-            case '[' -> array(depth);
-            case '"' -> string();
-            case 't' -> literal("true", true);
-            case 'f' -> literal("false", false);
-            case 'n' -> literal("null", null);
-            default -> number();
+    private static @Nullable Object unwrap(Object value) {
+        return NULL.equals(value) ? null : value;
+    }
+
+    private static String describe(JsonParser.SyntaxException error) {
+        String at = "invalid JSON at byte " + error.offset() + ": ";
+        return switch (error.problem()) {
+            case TOO_DEEP -> at + "nesting exceeds " + DEPTH_MAX + " levels";
+            case EXPECTED_VALUE, INVALID_LITERAL -> at + "expected a value";
+            case EXPECTED_NAME -> at + "expected a field name";
+            case EXPECTED_COLON -> at + "expected ':'";
+            case EXPECTED_OBJECT_END -> at + "expected ',' or '}'";
+            case EXPECTED_ARRAY_END -> at + "expected ',' or ']'";
+            case UNTERMINATED_STRING -> at + "unterminated string";
+            case INVALID_ESCAPE -> at + "invalid escape sequence";
+            case EXPECTED_HEX_DIGIT -> at + "expected four hexadecimal digits";
+            case EXPECTED_DIGIT -> at + "expected a digit";
+            case NUMBER_TOO_LONG -> at + "number is longer than " + JsonParser.NUMBER_LENGTH_MAX + " characters";
+            case EXPONENT_OUT_OF_RANGE -> at + "exponent out of range";
+            case TRAILING_CONTENT -> "unexpected content after JSON";
         };
     }
 
-    private Map<String, @Nullable Object> object(int depth) throws IOException {
-        Map<String, @Nullable Object> object = new LinkedHashMap<>();
-        index++;
-        skipSpace();
-        if (accept('}')) {
-            return object;
+    private static final class PlainValues implements JsonParser.ValueFactory<Object> {
+        @Override
+        public Object string(int offset, String value) {
+            return value;
         }
-        do {
-            skipSpace();
-            if (peek() != '"') {
-                throw syntaxError("expected a field name");
-            }
-            String name = string();
-            skipSpace();
-            if (!accept(':')) {
-                throw syntaxError("expected ':'");
-            }
-            object.put(name, value(depth + 1));
-            skipSpace();
-        } while (accept(','));
-        if (!accept('}')) {
-            throw syntaxError("expected ',' or '}'");
-        }
-        return object;
-    }
 
-    private List<@Nullable Object> array(int depth) throws IOException {
-        List<@Nullable Object> array = new ArrayList<>();
-        index++;
-        skipSpace();
-        if (accept(']')) {
+        @Override
+        public Object number(int offset, String notation) {
+            return new BigDecimal(notation);
+        }
+
+        @Override
+        public Object literal(int offset, @Nullable Boolean value) {
+            return value == null ? NULL : value;
+        }
+
+        @Override
+        public Object array(int offset, List<Object> elements) {
+            List<@Nullable Object> array = new ArrayList<>(elements.size());
+            for (Object element : elements) {
+                array.add(unwrap(element));
+            }
             return array;
         }
-        do {
-            array.add(value(depth + 1));
-            skipSpace();
-        } while (accept(','));
-        if (!accept(']')) {
-            throw syntaxError("expected ',' or ']'");
-        }
-        return array;
-    }
 
-    private @Nullable Object literal(String word, @Nullable Object value) throws IOException {
-        for (int i = 0; i < word.length(); i++) {
-            if (!accept(word.charAt(i))) {
-                throw syntaxError("expected a value");
+        @Override
+        public Object object(int offset, List<JsonParser.Field<Object>> fields) {
+            Map<String, @Nullable Object> object = new LinkedHashMap<>();
+            for (JsonParser.Field<Object> field : fields) {
+                object.put(field.name(), unwrap(field.value()));
             }
+            return object;
         }
-        return value;
-    }
-
-    private String string() throws IOException {
-        int start = ++index;
-        skipPlain();
-        if (peek() == '"') {
-            return new String(text, start, index++ - start, StandardCharsets.UTF_8);
-        }
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        bytes.write(text, start, index - start);
-        while (accept('\\')) {
-            bytes.writeBytes(escaped());
-            start = index;
-            skipPlain();
-            bytes.write(text, start, index - start);
-        }
-        if (!accept('"')) {
-            throw syntaxError("unterminated string");
-        }
-        return bytes.toString(StandardCharsets.UTF_8);
-    }
-
-    /** Goes on to what ends a run of characters that stand for themselves. */
-    private void skipPlain() {
-        while (index < text.length && text[index] != '"' && text[index] != '\\' && (text[index] & 0xff) >= ' ') {
-            index++;
-        }
-    }
-
-    private byte[] escaped() throws IOException {
-        int letter = peek();
-        index++;
-        return switch (letter) {
-            case '"', '\\', '/' -> new byte[] {(byte) letter};
-            case 'b' -> new byte[] {'\b'};
-            case 'f' -> new byte[] {'\f'};
-            case 'n' -> new byte[] {'\n'};
-            case 'r' -> new byte[] {'\r'};
-            case 't' -> new byte[] {'\t'};
-            case 'u' -> character();
-            default -> {
-                index--;
-                throw syntaxError("invalid escape sequence");
-            }
-        };
-    }
-
-    /** Reads the digits of a character, and those of the second half of one that has two. */
-    private byte[] character() throws IOException {
-        char first = digits();
-        if (!Character.isSurrogate(first)) {
-            return Character.toString(first).getBytes(StandardCharsets.UTF_8);
-        }
-        int before = index;
-        if (Character.isHighSurrogate(first) && accept('\\') && accept('u')) {
-            char second = digits();
-            if (Character.isLowSurrogate(second)) {
-                return Character.toString(Character.toCodePoint(first, second)).getBytes(StandardCharsets.UTF_8);
-            }
-        }
-        index = before;
-        return REPLACEMENT_CHARACTER;
-    }
-
-    private char digits() throws IOException {
-        int value = 0;
-        for (int i = 0; i < 4; i++) {
-            int digit = Character.digit(peek(), 16);
-            if (digit < 0) {
-                throw syntaxError("expected four hexadecimal digits");
-            }
-            value = value * 16 + digit;
-            index++;
-        }
-        return (char) value;
-    }
-
-    private BigDecimal number() throws IOException {
-        int start = index;
-        accept('-');
-        boolean valid = accept('0') || skipDigits();
-        valid = valid && (!accept('.') || skipDigits());
-        if (valid && (accept('e') || accept('E'))) {
-            if (!accept('+')) {
-                accept('-');
-            }
-            valid = skipDigits();
-        }
-        if (!valid) {
-            throw syntaxError(index == start ? "expected a value" : "expected a digit");
-        }
-        if (index - start > NUMBER_LENGTH_MAX) {
-            throw syntaxError("number is longer than " + NUMBER_LENGTH_MAX + " characters");
-        }
-        try {
-            return new BigDecimal(new String(text, start, index - start, StandardCharsets.US_ASCII));
-        } catch (NumberFormatException e) {
-            throw syntaxError("exponent out of range");
-        }
-    }
-
-    private boolean skipDigits() {
-        int start = index;
-        while (peek() >= '0' && peek() <= '9') {
-            index++;
-        }
-        return index > start;
-    }
-
-    private void skipSpace() {
-        while (index < text.length
-                && (text[index] == ' ' || text[index] == '\n' || text[index] == '\r' || text[index] == '\t')) {
-            index++;
-        }
-    }
-
-    private boolean accept(char wanted) {
-        if (peek() != wanted) {
-            return false;
-        }
-        index++;
-        return true;
-    }
-
-    /** Returns the next byte, or -1 at the end. */
-    private int peek() {
-        return index < text.length ? text[index] & 0xff : -1;
-    }
-
-    private IOException syntaxError(String what) {
-        return new IOException("invalid JSON at byte " + index + ": " + what);
     }
 }

@@ -1,27 +1,40 @@
 package io.skep.config;
 
+import io.skep.common.JsonParser;
 import io.skep.config.ConfigJson.Position;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An RFC 8259 parser for hand-written files. Unlike the API's JSON reader, it records the line and column of every
- * value and rejects duplicate keys and trailing data. Nesting is limited to {@link #MAXIMUM_DEPTH}.
+ * Parses a hand-written JSON file. Unlike the API's JSON reader, it gives the line and column of every value and error,
+ * and rejects duplicate keys. Nesting is limited to {@link #MAXIMUM_DEPTH}.
  */
-final class ConfigJsonParser {
+final class ConfigJsonParser implements JsonParser.ValueFactory<ConfigJson> {
     static final int MAXIMUM_DEPTH = 32;
 
-    private static final String END = "the end of the file";
+    private final byte[] bytes;
 
-    private final String text;
-    private int index;
-    private int line = 1;
-    private int lineStart;
+    // Both are indexed by byte offset, and have an entry for the end of the file.
+    private final int[] lines;
+    private final int[] columns;
+
+    private @Nullable SyntaxException duplicateKey;
 
     private ConfigJsonParser(String text) {
-        this.text = text;
+        bytes = text.getBytes(StandardCharsets.UTF_8);
+        lines = new int[bytes.length + 1];
+        columns = new int[bytes.length + 1];
+        lines[0] = 1;
+        columns[0] = 1;
+        for (int i = 0; i < bytes.length; i++) {
+            boolean continuation = (bytes[i] & 0xc0) == 0x80;
+            lines[i + 1] = lines[i] + (bytes[i] == '\n' ? 1 : 0);
+            columns[i + 1] = bytes[i] == '\n' ? 1 : columns[i] + (continuation ? 0 : 1);
+        }
     }
 
     /** A JSON syntax error. */
@@ -40,214 +53,96 @@ final class ConfigJsonParser {
 
     static ConfigJson parse(String text) throws SyntaxException {
         ConfigJsonParser parser = new ConfigJsonParser(text);
-        parser.skipSpace();
-        ConfigJson value = parser.value(0);
-        parser.skipSpace();
-        if (parser.index < parser.text.length()) {
-            throw parser.error("expected the end of the file, found " + parser.describeNext());
+        ConfigJson value;
+        try {
+            value = JsonParser.parse(parser.bytes, MAXIMUM_DEPTH, parser);
+        } catch (JsonParser.SyntaxException e) {
+            // A misspelt literal is reported where it starts.
+            int offset = e.offset()
+                    - (e.problem() == JsonParser.Problem.INVALID_LITERAL
+                            ? e.preceding().length()
+                            : 0);
+            throw new SyntaxException(parser.position(offset), describe(e, parser.describeCharacter(offset)));
+        }
+        if (parser.duplicateKey != null) {
+            throw parser.duplicateKey;
         }
         return value;
     }
 
-    private ConfigJson value(int depth) throws SyntaxException {
-        if (depth > MAXIMUM_DEPTH) {
-            throw error("nested more than " + MAXIMUM_DEPTH + " levels deep");
-        }
-        Position position = position();
-        return switch (peek()) {
-            case '{' -> members(position, depth);
-            case '[' -> array(position, depth);
-            case '"' -> new ConfigJson.Text(position, string());
-            case 't' -> literal("true", new ConfigJson.Bool(position, true));
-            case 'f' -> literal("false", new ConfigJson.Bool(position, false));
-            case 'n' -> literal("null", new ConfigJson.Null(position));
-            case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> new ConfigJson.Numeral(position, number());
-            default -> throw error("expected a value, found " + describeNext());
-        };
+    @Override
+    public ConfigJson string(int offset, String value) {
+        return new ConfigJson.Text(position(offset), value);
     }
 
-    private ConfigJson members(Position position, int depth) throws SyntaxException {
+    @Override
+    public ConfigJson number(int offset, String notation) {
+        return new ConfigJson.Numeral(position(offset), notation);
+    }
+
+    @Override
+    public ConfigJson literal(int offset, @Nullable Boolean value) {
+        return value == null ? new ConfigJson.Null(position(offset)) : new ConfigJson.Bool(position(offset), value);
+    }
+
+    @Override
+    public ConfigJson array(int offset, List<ConfigJson> elements) {
+        return new ConfigJson.Array(position(offset), List.copyOf(elements));
+    }
+
+    @Override
+    public ConfigJson object(int offset, List<JsonParser.Field<ConfigJson>> fields) {
         List<ConfigJson.Member> members = new ArrayList<>();
         Map<String, Position> seen = new HashMap<>();
-        index++;
-        skipSpace();
-        if (accept('}')) {
-            return new ConfigJson.Members(position, List.of());
+        for (JsonParser.Field<ConfigJson> field : fields) {
+            Position at = position(field.offset());
+            Position first = seen.putIfAbsent(field.name(), at);
+            if (first != null && duplicateKey == null) {
+                duplicateKey = new SyntaxException(
+                        at,
+                        "duplicate key \"" + field.name() + "\", first set in line " + first.line() + "; remove one");
+            }
+            members.add(new ConfigJson.Member(at, field.name(), field.value()));
         }
-        do {
-            skipSpace();
-            Position at = position();
-            if (peek() != '"') {
-                throw error("expected a key in double quotes, found " + describeNext());
-            }
-            String name = string();
-            Position first = seen.putIfAbsent(name, at);
-            if (first != null) {
-                throw new SyntaxException(
-                        at, "duplicate key \"" + name + "\", first set in line " + first.line() + "; remove one");
-            }
-            skipSpace();
-            expect(':', "after the key \"" + name + "\"");
-            skipSpace();
-            members.add(new ConfigJson.Member(at, name, value(depth + 1)));
-            skipSpace();
-        } while (accept(','));
-        expect('}', "or a comma");
-        return new ConfigJson.Members(position, List.copyOf(members));
+        return new ConfigJson.Members(position(offset), List.copyOf(members));
     }
 
-    private ConfigJson array(Position position, int depth) throws SyntaxException {
-        List<ConfigJson> elements = new ArrayList<>();
-        index++;
-        skipSpace();
-        if (accept(']')) {
-            return new ConfigJson.Array(position, List.of());
-        }
-        do {
-            skipSpace();
-            elements.add(value(depth + 1));
-            skipSpace();
-        } while (accept(','));
-        expect(']', "or a comma");
-        return new ConfigJson.Array(position, List.copyOf(elements));
+    private Position position(int offset) {
+        return new Position(lines[offset], columns[offset]);
     }
 
-    private String string() throws SyntaxException {
-        StringBuilder result = new StringBuilder();
-        index++;
-        while (true) {
-            char c = peek();
-            if (c == '"') {
-                index++;
-                return result.toString();
-            } else if (c == '\\') {
-                index++;
-                result.append(escape());
-            } else if (c < ' ') {
-                throw error("unterminated string: found " + describeNext());
-            } else {
-                result.append(c);
-                index++;
-            }
-        }
-    }
-
-    private char escape() throws SyntaxException {
-        char c = peek();
-        index++;
-        return switch (c) {
-            case '"', '\\', '/' -> c;
-            case 'b' -> '\b';
-            case 'f' -> '\f';
-            case 'n' -> '\n';
-            case 'r' -> '\r';
-            case 't' -> '\t';
-            case 'u' -> unicode();
-            default -> {
-                index--;
-                throw error("invalid escape \\" + c + "; write a backslash as \\\\");
-            }
+    private static String describe(JsonParser.SyntaxException error, String found) {
+        return switch (error.problem()) {
+            case TOO_DEEP -> "nested more than " + MAXIMUM_DEPTH + " levels deep";
+            case EXPECTED_VALUE -> "expected a value, found " + found;
+            case INVALID_LITERAL ->
+                "expected true, false, null, a number, a string, an array or an object, found " + found;
+            case EXPECTED_NAME -> "expected a key in double quotes, found " + found;
+            case EXPECTED_COLON -> "expected ':' after the key \"" + error.preceding() + "\", found " + found;
+            case EXPECTED_OBJECT_END -> "expected '}' or a comma, found " + found;
+            case EXPECTED_ARRAY_END -> "expected ']' or a comma, found " + found;
+            case UNTERMINATED_STRING -> "unterminated string: found " + found;
+            case INVALID_ESCAPE ->
+                "invalid escape "
+                        + (found.startsWith("'") ? "\\" + found.substring(1, found.length() - 1) : "before " + found)
+                        + "; write a backslash as \\\\";
+            case EXPECTED_HEX_DIGIT -> "expected four hexadecimal digits after \\u, found " + found;
+            case EXPECTED_DIGIT -> "expected a digit, found " + found;
+            case NUMBER_TOO_LONG, EXPONENT_OUT_OF_RANGE -> "the number is too large";
+            case TRAILING_CONTENT -> "expected the end of the file, found " + found;
         };
     }
 
-    private char unicode() throws SyntaxException {
-        int value = 0;
-        for (int i = 0; i < 4; i++) {
-            int digit = Character.digit(peek(), 16);
-            if (digit < 0) {
-                throw error("expected four hexadecimal digits after \\u, found " + describeNext());
-            }
-            value = value * 16 + digit;
-            index++;
+    private String describeCharacter(int offset) {
+        if (offset >= bytes.length) {
+            return "the end of the file";
         }
-        return (char) value;
-    }
-
-    private String number() throws SyntaxException {
-        int start = index;
-        accept('-');
-        if (!accept('0')) {
-            digits();
-        }
-        if (accept('.')) {
-            digits();
-        }
-        if (accept('e') || accept('E')) {
-            if (!accept('+')) {
-                accept('-');
-            }
-            digits();
-        }
-        return text.substring(start, index);
-    }
-
-    private void digits() throws SyntaxException {
-        int start = index;
-        while (peek() >= '0' && peek() <= '9') {
-            index++;
-        }
-        if (index == start) {
-            throw error("expected a digit, found " + describeNext());
-        }
-    }
-
-    private ConfigJson literal(String word, ConfigJson value) throws SyntaxException {
-        if (!text.startsWith(word, index)) {
-            throw error(
-                    "expected true, false, null, a number, a string, an array or an object, found " + describeNext());
-        }
-        index += word.length();
-        return value;
-    }
-
-    private void skipSpace() {
-        while (index < text.length()) {
-            char c = text.charAt(index);
-            if (c == '\n') {
-                line++;
-                lineStart = index + 1;
-            } else if (c != ' ' && c != '\t' && c != '\r') {
-                return;
-            }
-            index++;
-        }
-    }
-
-    private void expect(char c, String context) throws SyntaxException {
-        if (!accept(c)) {
-            throw error("expected '" + c + "' " + context + ", found " + describeNext());
-        }
-    }
-
-    private boolean accept(char c) {
-        if (index < text.length() && text.charAt(index) == c) {
-            index++;
-            return true;
-        }
-        return false;
-    }
-
-    /** Returns the next character, or NUL at the end: NUL is no part of any token, so it ends all of them. */
-    private char peek() {
-        return index < text.length() ? text.charAt(index) : '\0';
-    }
-
-    private String describeNext() {
-        if (index >= text.length()) {
-            return END;
-        }
-        char c = text.charAt(index);
-        if (c == '\n' || c == '\r') {
+        int character = new String(bytes, offset, bytes.length - offset, StandardCharsets.UTF_8).codePointAt(0);
+        if (character == '\n' || character == '\r') {
             return "the end of the line";
         }
-        return c < ' ' ? String.format("the character U+%04X", (int) c) : "'" + c + "'";
-    }
-
-    private Position position() {
-        return new Position(line, index - lineStart + 1);
-    }
-
-    private SyntaxException error(String message) {
-        return new SyntaxException(position(), message);
+        return character < ' '
+                ? String.format("the character U+%04X", character)
+                : "'" + Character.toString(character) + "'";
     }
 }

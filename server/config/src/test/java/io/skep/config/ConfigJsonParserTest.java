@@ -41,6 +41,15 @@ class ConfigJsonParserTest {
     }
 
     @Example
+    void errorColumnsCountCharactersNotBytes() {
+        assertThatThrownBy(() -> parse("{\n \"gr\u00fc\u00df\": \u201cx\u201d}"))
+                .isInstanceOfSatisfying(
+                        ConfigJsonParser.SyntaxException.class,
+                        error -> assertThat(error.position()).isEqualTo(new Position(2, 10)))
+                .hasMessage("expected a value, found '\u201c'");
+    }
+
+    @Example
     void nestingIsBounded() {
         assertThatThrownBy(() -> parse("[".repeat(100_000)))
                 .isInstanceOf(ConfigJsonParser.SyntaxException.class)

@@ -7,20 +7,22 @@ import java.io.IOException;
 
 /** The bridge network driver: each network is a Linux bridge on this host. */
 final class BridgeDriver implements NetworkDriver {
-    private final Networks networks;
+    private final HostNetworkReconciler hostNetwork;
+    private final Bridges bridges;
 
-    BridgeDriver(Networks networks) {
-        this.networks = networks;
+    BridgeDriver(HostNetworkReconciler hostNetwork, Bridges bridges) {
+        this.hostNetwork = hostNetwork;
+        this.bridges = bridges;
     }
 
     @Override
     public void join(LocalNetwork network, SandboxEndpoint endpoint, String container, NetworkNamespace namespace)
             throws IOException {
-        networks.provision(network);
-        networks.bridges().addVeth(namespace, vethPair(network, endpoint));
+        hostNetwork.provision(network);
+        bridges.addVeth(namespace, vethPair(network, endpoint));
     }
 
-    /** Returns how a container is connected with the bridge of a network. */
+    /** Returns the veth pair between a container and a network's bridge. */
     static Bridges.VethPair vethPair(LocalNetwork network, SandboxEndpoint endpoint) {
         return new Bridges.VethPair(
                 network.link(),
@@ -35,12 +37,12 @@ final class BridgeDriver implements NetworkDriver {
     @Override
     public void leave(SandboxEndpoint endpoint) throws IOException {
         if (!endpoint.getHostLink().isEmpty()) {
-            networks.bridges().deleteVeth(endpoint.getHostLink());
+            bridges.deleteVeth(endpoint.getHostLink());
         }
     }
 
     @Override
     public void recover(LocalNetwork network, SandboxEndpoint endpoint, String container, NetworkNamespace namespace) {
-        // The bridge is made again with all others, and keeps its cables.
+        // The bridge is restored with all others, and keeps its veth pairs.
     }
 }

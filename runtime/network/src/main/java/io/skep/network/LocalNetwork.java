@@ -27,7 +27,7 @@ public final class LocalNetwork {
     static final String NONE = "none";
     static final String OVERLAY = "overlay";
 
-    /** By which containers that are in overlay networks alone reach everything else, as with Docker. */
+    /** The bridge that gives containers on overlay networks external connectivity, as with Docker. */
     static final String GATEWAY_BRIDGE = "docker_gwbridge";
 
     static final String OPTION_PARENT = "parent";
@@ -49,7 +49,7 @@ public final class LocalNetwork {
     static final String OPTION_MASQUERADE = "com.docker.network.bridge.enable_ip_masquerade";
     static final String OPTION_BINDING = "com.docker.network.bridge.host_binding_ipv4";
     static final String OPTION_DEFAULT = "com.docker.network.bridge.default_bridge";
-    /** What packets of each subnet carry between hosts, separated by commas. */
+    /** The VXLAN id (VNI) of each subnet, separated by commas. */
     private static final String OPTION_VNI_LIST = "com.docker.network.driver.overlay.vxlanid_list";
 
     static final String OPTION_MTU = "com.docker.network.driver.mtu";
@@ -82,17 +82,17 @@ public final class LocalNetwork {
             gateway.ifPresent(reserved::add);
             config.getAuxiliaryAddressesMap().values().forEach(each -> reserved.add(Subnet.address(each)));
             Subnet range = config.getIpRange().isEmpty() ? subnet : Subnet.parse(config.getIpRange());
-            String way = config.getAuxiliaryAddressesOrDefault(gatewayName(!subnet.isIpv4()), "");
+            String override = config.getAuxiliaryAddressesOrDefault(gatewayName(!subnet.isIpv4()), "");
             pools.add(new SubnetPool(
                     new IpAllocator(subnet, range, reserved),
                     gateway,
-                    way.isEmpty() ? gateway : Optional.of(Subnet.address(way))));
+                    override.isEmpty() ? gateway : Optional.of(Subnet.address(override))));
         }
     }
 
     /** Returns the name that makes an auxiliary address the gateway of containers, as with Docker. */
-    static String gatewayName(boolean six) {
-        return six ? "DefaultGatewayIPv6" : "DefaultGatewayIPv4";
+    static String gatewayName(boolean ipv6) {
+        return ipv6 ? "DefaultGatewayIPv6" : "DefaultGatewayIPv4";
     }
 
     static String withoutPrefixLength(String address) {
@@ -116,12 +116,12 @@ public final class LocalNetwork {
         return record.getDriver().equals(BRIDGE) && !record.getConfigOnly();
     }
 
-    /** Whether its containers share a link of the host. */
+    /** Whether it is a macvlan or ipvlan network. */
     boolean usesSubInterfaces() {
         return usesSubInterfaces(record.getDriver()) && !record.getConfigOnly();
     }
 
-    /** Whether containers in networks of a driver share a link of the host. */
+    /** Whether a driver is macvlan or ipvlan. */
     public static boolean usesSubInterfaces(String driver) {
         return driver.equals(SubInterfaces.MACVLAN) || driver.equals(SubInterfaces.IPVLAN);
     }
@@ -136,13 +136,13 @@ public final class LocalNetwork {
         return isBridge() || usesSubInterfaces() || isOverlay();
     }
 
-    /** Returns the host's link that its containers share, or the empty string. */
+    /** Returns the parent interface, or the empty string. */
     String parent() {
         return record.getOptionsOrDefault(OPTION_PARENT, "");
     }
 
-    /** Returns a container's link in a network whose containers share one of the host. */
-    SubInterfaces.SubInterface subInterface(String link, String hardware, List<Subnet> addresses) {
+    /** Returns a container's macvlan or ipvlan interface. */
+    SubInterfaces.SubInterface subInterface(String link, String macAddress, List<Subnet> addresses) {
         boolean macvlan = record.getDriver().equals(SubInterfaces.MACVLAN);
         String mode = record.getOptionsOrDefault(OPTION_MACVLAN_MODE, "");
         return new SubInterfaces.SubInterface(
@@ -153,12 +153,12 @@ public final class LocalNetwork {
                         : IPVLAN_MODES.getOrDefault(record.getOptionsOrDefault(OPTION_IPVLAN_MODE, ""), 0),
                 IPVLAN_FLAGS.getOrDefault(record.getOptionsOrDefault(OPTION_IPVLAN_FLAG, ""), 0),
                 link,
-                macvlan ? hardware : "",
+                macvlan ? macAddress : "",
                 addresses,
                 mtu());
     }
 
-    /** Whether it reaches over the nodes of a swarm. */
+    /** Whether it spans the nodes of a swarm. */
     boolean isOverlay() {
         return record.getDriver().equals(OVERLAY);
     }
@@ -167,7 +167,7 @@ public final class LocalNetwork {
         return record.getName().equals(GATEWAY_BRIDGE);
     }
 
-    /** Whether its containers know each other by name. */
+    /** Whether its containers resolve each other through the embedded DNS server. */
     boolean hasDns() {
         return !isDefault() && !isGatewayBridge();
     }
@@ -213,36 +213,36 @@ public final class LocalNetwork {
     }
 
     /** Returns the gateways that its containers use, none for an internal network. */
-    List<InetAddress> gateways(boolean six) {
+    List<InetAddress> gateways(boolean ipv6) {
         if (isOverlay()) {
             return List.of();
         }
         return pools.stream()
-                .filter(part -> part.pool().subnet().isIpv4() != six)
+                .filter(part -> part.pool().subnet().isIpv4() != ipv6)
                 .flatMap(part -> part.defaultGateway().stream())
                 .limit(1)
                 .toList();
     }
 
-    /** Returns the network as the cluster knows it; only of an overlay network. */
+    /** Returns the cluster-wide definition of an overlay network. */
     OverlayNetwork overlay() {
         List<OverlayNetwork.Segment> segments = new ArrayList<>();
-        List<Subnet> six = new ArrayList<>();
+        List<Subnet> ipv6 = new ArrayList<>();
         List<String> identifiers =
                 List.of(record.getOptionsOrDefault(OPTION_VNI_LIST, "").split(","));
         for (SubnetPool part : pools) {
             Subnet subnet = part.pool().subnet();
             Subnet gateway = new Subnet(part.gateway().orElseGet(() -> subnet.at(1)), subnet.length());
             if (!subnet.isIpv4()) {
-                six.add(gateway);
+                ipv6.add(gateway);
             } else if (segments.size() < identifiers.size()) {
                 segments.add(new OverlayNetwork.Segment(
                         Integer.parseInt(identifiers.get(segments.size())), List.of(gateway)));
             }
         }
-        if (!six.isEmpty() && !segments.isEmpty()) {
+        if (!ipv6.isEmpty() && !segments.isEmpty()) {
             List<Subnet> gateways = new ArrayList<>(segments.getFirst().gateways());
-            gateways.addAll(six);
+            gateways.addAll(ipv6);
             segments.set(0, new OverlayNetwork.Segment(segments.getFirst().vni(), gateways));
         }
         return new OverlayNetwork(
@@ -297,17 +297,17 @@ public final class LocalNetwork {
      * @param wanted the requested address, or empty
      * @return empty if the network has no subnet of that family, or the managers allocate its addresses
      */
-    Optional<Subnet> allocate(boolean six, String wanted) {
+    Optional<Subnet> allocate(boolean ipv6, String wanted) {
         if (isOverlay() && wanted.isEmpty()) {
             return Optional.empty();
         }
-        boolean some = false;
+        boolean hasSubnet = false;
         for (SubnetPool part : pools) {
             IpAllocator pool = part.pool();
-            if (pool.subnet().isIpv4() == six) {
+            if (pool.subnet().isIpv4() == ipv6) {
                 continue;
             }
-            some = true;
+            hasSubnet = true;
             if (wanted.isEmpty()) {
                 Optional<InetAddress> taken = pool.allocate();
                 if (taken.isPresent()) {
@@ -324,10 +324,10 @@ public final class LocalNetwork {
         if (!wanted.isEmpty()) {
             throw EngineException.invalid("no configured subnet or ip-range contain the IP address " + wanted);
         }
-        if (some) {
+        if (hasSubnet) {
             throw new EngineException(
                     EngineException.Kind.FORBIDDEN,
-                    "no available IPv" + (six ? 6 : 4) + " addresses on this network's address pools: " + name() + " ("
+                    "no available IPv" + (ipv6 ? 6 : 4) + " addresses on this network's address pools: " + name() + " ("
                             + id() + ")");
         }
         return Optional.empty();

@@ -23,10 +23,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the kernel's network state with the engine's desired state. Each component supplies the state that it
@@ -36,89 +36,73 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe.
  */
 final class NetworkCheck {
-    /** A container's name server is asked for no more names than these. */
+    /** The most names that are queried from one container's DNS server. */
     private static final int NAMES_MAX = 100;
-
-    /** The sandbox of a running container, as the check needs it. */
-    interface CheckedSandbox {
-        Sandbox sandbox();
-
-        /** Returns null for that of the host. */
-        @Nullable
-        NetworkNamespace namespace();
-
-        /** Returns the resolver of its embedded DNS server, or null if it has none. */
-        EmbeddedDnsServer.@Nullable Resolver resolver();
-
-        /** Runs a step while its endpoints cannot change; returns false, without waiting, if they are changing. */
-        boolean whileStable(NetworkDiff.Step step) throws IOException;
-
-        /** Adds its default routes again, if they use this endpoint. */
-        void restoreGateways(SandboxEndpoint endpoint) throws IOException;
-    }
 
     private final Networks networks;
     private final Path directory;
-    private final Collection<? extends CheckedSandbox> sandboxes;
+    private final Collection<LiveSandbox> sandboxes;
     private final NetworkDiff differences;
 
     /**
-     * @param folder directory of the container namespaces
-     * @param places sandboxes of all running containers
+     * @param directory directory of the container namespaces
+     * @param sandboxes sandboxes of all running containers
      */
-    NetworkCheck(Networks networks, Path folder, Collection<? extends CheckedSandbox> places, NetworkDiff differences) {
+    NetworkCheck(Networks networks, Path directory, Collection<LiveSandbox> sandboxes, NetworkDiff differences) {
         this.networks = networks;
-        this.directory = folder;
-        this.sandboxes = places;
+        this.directory = directory;
+        this.sandboxes = sandboxes;
         this.differences = differences;
     }
 
     /** The reconciler leaves out what it never repairs: the inside of containers, and leftovers. */
-    void run(List<AllocatedAddress> given) throws IOException {
-        Set<String> links = new HashSet<>(networks.compareBridges(differences));
-        for (CheckedSandbox checked : sandboxes) {
-            if (!checked.whileStable(() -> compareVeths(checked))) {
+    void run(List<AllocatedAddress> allocated) throws IOException {
+        Set<String> links = new HashSet<>(networks.hostNetwork().compareBridges(differences));
+        for (LiveSandbox live : sandboxes) {
+            if (!live.whileStable(() -> compareVeths(live))) {
                 differences.postpone();
             }
         }
         if (!differences.isRepairing()) {
-            for (CheckedSandbox checked : sandboxes) {
-                compareInside(checked, links);
+            for (LiveSandbox live : sandboxes) {
+                compareInside(live, links);
             }
             compareLinks(links);
             compareNamespaces();
         }
-        Path drafts = directory.resolveSibling(differences.isRepairing() ? "network-repair" : "network-check");
-        try (NftablesComparison comparison = new NftablesComparison(drafts, differences)) {
-            networks.compare(comparison, given);
+        Path scratch = directory.resolveSibling(differences.isRepairing() ? "network-repair" : "network-check");
+        try (NftablesComparison comparison = new NftablesComparison(scratch, differences)) {
+            networks.compare(comparison, allocated);
         }
     }
 
-    private String where(CheckedSandbox checked, SandboxEndpoint endpoint) {
-        return differences.container(checked.sandbox().getContainerId()) + " in network " + endpoint.getNetworkName();
+    private String where(LiveSandbox live, SandboxEndpoint endpoint) {
+        return differences.container(live.containerId()) + " in network " + endpoint.getNetworkName();
     }
 
-    private void compareVeths(CheckedSandbox checked) throws IOException {
-        NetworkNamespace namespace = checked.namespace();
-        for (SandboxEndpoint endpoint : checked.sandbox().getEndpointsList()) {
-            LocalNetwork network = networks.byId(endpoint.getNetworkId());
+    private void compareVeths(LiveSandbox live) throws IOException {
+        NetworkNamespace namespace = live.namespace();
+        for (SandboxEndpoint endpoint : live.endpoints()) {
+            LocalNetwork network = networks.store().byId(endpoint.getNetworkId());
             if (namespace != null && network != null && network.isBridge() && network.provisioned()) {
-                Bridges.VethPair cable = BridgeDriver.vethPair(network, endpoint);
-                networks.bridges().reconcile(differences, where(checked, endpoint), cable, () -> {
-                    networks.bridges().addVeth(namespace, cable);
-                    checked.restoreGateways(endpoint);
+                Bridges.VethPair veth = BridgeDriver.vethPair(network, endpoint);
+                networks.bridges().reconcile(differences, where(live, endpoint), veth, () -> {
+                    networks.bridges().addVeth(namespace, veth);
+                    if (live.gatewayEndpoint().equals(Optional.of(endpoint))) {
+                        live.setDefaultRoutes();
+                    }
                 });
             }
         }
     }
 
     /** @param links gets the names of the container's links on the host */
-    private void compareInside(CheckedSandbox checked, Set<String> links) throws IOException {
-        NetworkNamespace namespace = checked.namespace();
+    private void compareInside(LiveSandbox live, Set<String> links) throws IOException {
+        NetworkNamespace namespace = live.namespace();
         if (namespace == null) {
             return;
         }
-        String id = checked.sandbox().getContainerId();
+        String id = live.containerId();
         Path file = namespace.path();
         if (file == null || !NetworkNamespace.existsAt(file)) {
             differences.add(
@@ -128,13 +112,13 @@ final class NetworkCheck {
             return;
         }
         NetworkInventory container = NetworkInventory.of(namespace);
-        for (SandboxEndpoint endpoint : checked.sandbox().getEndpointsList()) {
-            LocalNetwork network = networks.requireNetwork(endpoint.getNetworkId());
-            String where = where(checked, endpoint);
+        for (SandboxEndpoint endpoint : live.endpoints()) {
+            LocalNetwork network = networks.store().require(endpoint.getNetworkId());
+            String where = where(live, endpoint);
             if (network.isBridge()) {
-                Bridges.VethPair cable = BridgeDriver.vethPair(network, endpoint);
-                links.add(cable.hostLink());
-                container.compareContainerEnd(differences, where, cable);
+                Bridges.VethPair veth = BridgeDriver.vethPair(network, endpoint);
+                links.add(veth.hostLink());
+                container.compareContainerEnd(differences, where, veth);
             } else if (network.usesSubInterfaces()) {
                 container.compareLink(
                         differences,
@@ -144,7 +128,7 @@ final class NetworkCheck {
                         NetworkDiff.RESTART_CONTAINER);
             }
         }
-        for (InetAddress gateway : LocalNetworking.gateways(checked.sandbox())) {
+        for (InetAddress gateway : live.gateways()) {
             Subnet all = Subnet.parse(gateway.getAddress().length == 4 ? "0.0.0.0/0" : "::/0");
             if (!container.routes(all, gateway)) {
                 differences.add(
@@ -153,16 +137,17 @@ final class NetworkCheck {
                         NetworkDiff.RESTART_CONTAINER);
             }
         }
-        EmbeddedDnsServer.Resolver names = checked.resolver();
+        EmbeddedDnsServer.Resolver names = live.resolver();
         if (names != null) {
-            compareNames(differences.container(id), namespace, checked.sandbox(), names);
+            compareNames(differences.container(id), namespace, live.sandbox(), names);
         }
     }
 
     // ---- names
 
     /** Queries the embedded DNS server from inside the container. */
-    private void compareNames(String who, NetworkNamespace namespace, Sandbox sandbox, EmbeddedDnsServer.Resolver names)
+    private void compareNames(
+            String where, NetworkNamespace namespace, Sandbox sandbox, EmbeddedDnsServer.Resolver names)
             throws IOException {
         Map<String, Set<InetAddress>> wanted = new HashMap<>();
         for (String name : namesFor(sandbox)) {
@@ -177,29 +162,29 @@ final class NetworkCheck {
         }
         try (DnsClient client = new DnsClient(namespace)) {
             for (Map.Entry<String, Set<InetAddress>> each : wanted.entrySet()) {
-                Set<InetAddress> answer = client.addresses(each.getKey()).orElse(each.getValue());
-                if (!answer.equals(each.getValue())) {
+                Set<InetAddress> resolved = client.addresses(each.getKey()).orElse(each.getValue());
+                if (!resolved.equals(each.getValue())) {
                     differences.add(
-                            who,
-                            "name " + each.getKey() + " resolves to " + text(answer) + " instead of "
+                            where,
+                            "name " + each.getKey() + " resolves to " + text(resolved) + " instead of "
                                     + text(each.getValue()),
                             NetworkDiff.RESTART_ENGINE);
                 }
             }
         } catch (SocketTimeoutException e) {
-            differences.add(who, "embedded DNS server 127.0.0.11 does not respond", NetworkDiff.RESTART_ENGINE);
+            differences.add(where, "embedded DNS server 127.0.0.11 does not respond", NetworkDiff.RESTART_ENGINE);
         }
     }
 
     private Set<String> namesFor(Sandbox sandbox) {
         Set<String> all = new TreeSet<>();
         for (SandboxEndpoint own : sandbox.getEndpointsList()) {
-            if (networks.isOverlay(own.getNetworkId())) {
+            if (networks.store().isOverlay(own.getNetworkId())) {
                 all.addAll(networks.cluster().names(own.getNetworkId()));
                 continue;
             }
-            for (CheckedSandbox other : sandboxes) {
-                other.sandbox().getEndpointsList().stream()
+            for (LiveSandbox other : sandboxes) {
+                other.endpoints().stream()
                         .filter(each -> each.getNetworkId().equals(own.getNetworkId()))
                         .forEach(each -> all.addAll(each.getSettings().getDnsNamesList()));
             }
@@ -213,7 +198,7 @@ final class NetworkCheck {
                 : addresses.stream().map(Subnet::text).sorted().collect(Collectors.joining(", "));
     }
 
-    // ---- what nobody needs
+    // ---- stale resources
 
     private void compareLinks(Set<String> wanted) throws IOException {
         for (Netlink.Link link : differences.inventory(networks.host()).links()) {
@@ -228,7 +213,7 @@ final class NetworkCheck {
 
     private void compareNamespaces() throws IOException {
         Set<Path> known = sandboxes.stream()
-                .map(CheckedSandbox::namespace)
+                .map(LiveSandbox::namespace)
                 .filter(each -> each != null && each.path() != null)
                 .map(NetworkNamespace::path)
                 .collect(Collectors.toSet());

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  * written in place, so that a running container sees changes.
  */
 public final class NetworkFiles {
-    /** The name server in the container's own namespace. */
+    /** The address of the embedded DNS server in the container's namespace. */
     static final String EMBEDDED_SERVER = "127.0.0.11";
 
     private static final List<String> PUBLIC_SERVERS = List.of("8.8.8.8", "8.8.4.4");
@@ -63,7 +63,7 @@ public final class NetworkFiles {
             List<String> search = new ArrayList<>();
             Set<String> options = new LinkedHashSet<>();
             for (String line : lines) {
-                List<String> words = Networks.splitWords(line);
+                List<String> words = List.of(line.strip().split("\\s+", -1));
                 if (words.size() < 2) {
                     continue;
                 }
@@ -128,15 +128,15 @@ public final class NetworkFiles {
         return new ResolvConf(servers, search.equals(List.of(".")) ? List.of() : search, options);
     }
 
-    private static List<String> first(List<String> asked, List<String> usual, List<String> host) {
-        return !asked.isEmpty() ? asked : !usual.isEmpty() ? usual : host;
+    private static List<String> first(List<String> ofContainer, List<String> ofEngine, List<String> host) {
+        return !ofContainer.isEmpty() ? ofContainer : !ofEngine.isEmpty() ? ofEngine : host;
     }
 
     /** Writes all three files of a container and returns how they are mounted. */
     List<OciMount> write(
             ContainerRecord container,
             List<SandboxEndpoint> endpoints,
-            boolean ownServer,
+            boolean embeddedDns,
             String gateway,
             List<LegacyLink> links)
             throws IOException {
@@ -151,7 +151,7 @@ public final class NetworkFiles {
                                 : container.getConfig().getHostname())
                         + "\n");
         ResolvConf resolver = resolver(container.getHostConfig());
-        if (ownServer) {
+        if (embeddedDns) {
             List<String> options = new ArrayList<>(resolver.options());
             if (options.stream().noneMatch(each -> each.startsWith("ndots:"))) {
                 options.add("ndots:0");
@@ -168,15 +168,12 @@ public final class NetworkFiles {
         return mounts(container.getId(), container.getHostConfig().getReadonlyRootfs());
     }
 
-    /** Returns what is known of a container. */
+    /** Reads a container's stored record. */
     ContainerRecord record(String containerId) throws IOException {
         return containers.read(containerId);
     }
 
-    /**
-     * Writes only the names of hosts, when a container that runs has a network more or less, or one that it is linked
-     * to has another address.
-     */
+    /** Rewrites only the hosts file, after a change of a running container's networks or of a link's address. */
     synchronized void writeHosts(
             ContainerRecord container, List<SandboxEndpoint> endpoints, String gateway, List<LegacyLink> links)
             throws IOException {

@@ -59,7 +59,7 @@ public interface Networking {
      * before any container operation.
      */
     default void recover(Set<String> supposedToRun) throws IOException {
-        // Nothing outlives an engine whose networks need nothing made.
+        // An implementation without kernel state has nothing to restore.
     }
 
     /**
@@ -82,18 +82,18 @@ public interface Networking {
         return endpoint;
     }
 
-    /** Returns the ports of the host that are a container's at the moment. */
+    /** Returns a container's current host port bindings. */
     default Map<String, PortBindings> ports(String containerId) {
         return Map.of();
     }
 
-    /** The container is known by another name from now on. */
+    /** Applies a container's new name. */
     default void renamed(ContainerRecord container) {
-        // Nobody asks for names.
+        // An implementation without DNS has nothing to update.
     }
 
-    /** The container has fewer links from now on. */
+    /** Applies the removal of a legacy link. */
     default void unlinked(ContainerRecord container) {
-        // There are none.
+        // An implementation without links has nothing to update.
     }
 }

@@ -17,7 +17,7 @@ final class SubInterfaceDriver implements NetworkDriver {
     @Override
     public void join(LocalNetwork network, SandboxEndpoint endpoint, String container, NetworkNamespace namespace)
             throws IOException {
-        networks.provision(network);
+        networks.hostNetwork().provision(network);
         SubInterfaces.add(
                 networks.host(),
                 namespace,
@@ -39,8 +39,8 @@ final class SubInterfaceDriver implements NetworkDriver {
 
     @Override
     public void leave(SandboxEndpoint endpoint) throws IOException {
-        // The link ends with the container's namespace.
-        if (networks.hasSwarmDns(endpoint.getNetworkId())) {
+        // The kernel deletes the interface with the container's namespace.
+        if (networks.store().hasSwarmDns(endpoint.getNetworkId())) {
             networks.cluster()
                     .leave(endpoint.getNetworkId(), endpoint.getSettings().getEndpointId());
         }
@@ -48,7 +48,7 @@ final class SubInterfaceDriver implements NetworkDriver {
 
     @Override
     public void recover(LocalNetwork network, SandboxEndpoint endpoint, String container, NetworkNamespace namespace) {
-        // Its link hangs on one of somebody else.
+        // The interface has survived, and the engine does not own its parent.
         joinDnsOnly(network, endpoint, container);
     }
 }

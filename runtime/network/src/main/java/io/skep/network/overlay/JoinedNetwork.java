@@ -39,27 +39,27 @@ final class JoinedNetwork {
 
     final OverlayNetwork network;
 
-    /** The places of this node's containers, by id. */
+    /** This node's endpoints, by id. */
     final Map<String, OverlayEndpoint> endpoints = new HashMap<>();
 
-    /** What others were told of them. */
+    /** The announced records of these endpoints. */
     final Map<String, EndpointRecord> own = new HashMap<>();
 
-    /** Where those at this node are at the bridge to the outside; only in the ingress network. */
+    /** The gateway bridge addresses of these endpoints; only on the ingress network. */
     final Map<String, InetAddress> gatewayBridgeAddresses = new HashMap<>();
 
-    /** Where the containers of other nodes are, by the ids of their places. */
+    /** The addresses and hosts of remote endpoints, by endpoint id. */
     final Map<String, RemoteEntry<PeerRecord>> peers = new HashMap<>();
 
-    /** What these are called and serve. */
+    /** The names and services of remote endpoints, by endpoint id. */
     final Map<String, RemoteEntry<EndpointRecord>> records = new HashMap<>();
 
-    /** The kernel's part; null until it is there. */
+    /** The kernel interfaces; null until they are created. */
     @Nullable
     OverlayLinks links;
 
-    /** Addresses in the kernel that no record explained at the last look. */
-    Set<InetAddress> unexplained = Set.of();
+    /** Peer addresses in the kernel that had no record at the last sweep. */
+    Set<InetAddress> stalePeers = Set.of();
 
     private @Nullable OverlayDnsRecords names;
 
@@ -75,14 +75,14 @@ final class JoinedNetwork {
 
     /** Visits each record with its endpoint id. */
     void forEachRecord(BiConsumer<String, EndpointRecord> each) {
-        records.forEach((endpoint, told) -> each.accept(endpoint, told.value()));
+        records.forEach((endpoint, remote) -> each.accept(endpoint, remote.value()));
         own.forEach(each);
     }
 
     /** Whether the daemon that gossiped an endpoint is down. */
     boolean isOrphaned(String endpoint) {
-        RemoteEntry<EndpointRecord> told = records.get(endpoint);
-        return told != null && told.orphaned();
+        RemoteEntry<EndpointRecord> remote = records.get(endpoint);
+        return remote != null && remote.orphaned();
     }
 
     List<EndpointRecord> orphanedRecords() {

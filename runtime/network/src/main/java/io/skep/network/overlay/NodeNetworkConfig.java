@@ -33,9 +33,16 @@ public record NodeNetworkConfig(
         String gatewayBridge,
         @Nullable OverlayNetwork ingress,
         @Nullable Subnet ingressAddress) {
+    private static final int DEFAULT_VXLAN_PORT = 4789;
+
     public NodeNetworkConfig {
         keys = List.copyOf(keys);
         ipsecKeys = List.copyOf(ipsecKeys);
         managers = List.copyOf(managers);
+    }
+
+    /** Returns the data path port, with its default applied. */
+    int vxlanPort() {
+        return dataPort == 0 ? DEFAULT_VXLAN_PORT : dataPort;
     }
 }

@@ -13,13 +13,13 @@ final class OverlayContainer {
     final NetworkNamespace namespace;
     final Set<String> networks = new HashSet<>();
 
-    /** Its address in the network for published ports, or null when it is not there. */
+    /** Its address on the ingress network, or null if it is not attached to that. */
     @Nullable
     InetAddress ingress;
 
     List<ServiceNetwork.Port> ports = List.of();
 
-    /** Whether it works with what an earlier process told it, until others have told this one what they know. */
+    /** Whether it keeps the rules of a previous process until gossip has converged. */
     boolean adopted;
 
     OverlayContainer(NetworkNamespace namespace) {

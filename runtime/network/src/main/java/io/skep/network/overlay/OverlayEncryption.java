@@ -20,72 +20,70 @@ import org.jspecify.annotations.Nullable;
  * Guarded by its owner.
  */
 final class OverlayEncryption {
-    /** What encryption needs of each packet. */
+    /** The ESP overhead of each packet. */
     private static final int BYTES = 26;
 
     private final NetworkNamespace host;
     private final Ipsec ipsec;
 
-    /** Is there while the kernel may have been told something, by this process or one before. */
-    private final Path used;
+    /** A file that exists while the kernel may have IPsec state of this process or a previous one. */
+    private final Path marker;
 
-    /** What the kernel has, and nothing else. */
-    private Ipsec.@Nullable Config told;
+    /** The kernel's exact configuration. */
+    private Ipsec.@Nullable Config exact;
 
-    /** What the kernel has at least. */
+    /** The configuration that the kernel has at least. */
     private Ipsec.@Nullable Config applied;
 
-    OverlayEncryption(NetworkNamespace host, Path folder) {
+    OverlayEncryption(NetworkNamespace host, Path directory) {
         this.host = host;
         this.ipsec = new Ipsec(host);
-        this.used = folder.resolve("encrypted");
+        this.marker = directory.resolve("encrypted");
     }
 
-    /** Returns the MTU of an encrypted network where others have this one; as on Docker Engines. */
+    /** Returns the MTU of an encrypted network, given that of a plain one; Docker Engine computes the same. */
     static int mtu(int plain) {
         return (plain - BYTES) & ~3;
     }
 
     /** Configures IPsec for a new encrypted network; fails if the kernel lacks ESP. */
-    void enable(OverlayNetwork network, NodeNetworkConfig config, int port, Collection<JoinedNetwork> networks)
+    void enable(OverlayNetwork network, NodeNetworkConfig config, Collection<JoinedNetwork> networks)
             throws IOException {
         if (!Ipsec.isSupported(host)) {
             throw new IOException("network " + network.name() + " is encrypted, but " + Ipsec.UNSUPPORTED);
         }
-        apply(config, port, networks, false);
+        apply(config, networks, false);
     }
 
     /** Configures IPsec for the current peers and keys, and deletes everything else. */
-    void update(NodeNetworkConfig config, int port, Collection<JoinedNetwork> networks) throws IOException {
-        apply(config, port, networks, true);
+    void update(NodeNetworkConfig config, Collection<JoinedNetwork> networks) throws IOException {
+        apply(config, networks, true);
     }
 
     /** @param only whether the kernel knows all other nodes of these networks, so that the rest can go */
-    private void apply(NodeNetworkConfig config, int port, Collection<JoinedNetwork> networks, boolean only)
-            throws IOException {
+    private void apply(NodeNetworkConfig config, Collection<JoinedNetwork> networks, boolean only) throws IOException {
         List<JoinedNetwork> encrypted =
                 networks.stream().filter(each -> each.network.encrypted()).toList();
-        if (encrypted.isEmpty() && !Files.exists(used)) {
+        if (encrypted.isEmpty() && !Files.exists(marker)) {
             return;
         }
-        Ipsec.Config wanted = wanted(config, port, encrypted);
-        if (only && wanted.equals(told)) {
+        Ipsec.Config wanted = wanted(config, encrypted);
+        if (only && wanted.equals(exact)) {
             return;
         }
-        if (!Files.exists(used)) {
-            Files.createFile(used);
+        if (!Files.exists(marker)) {
+            Files.createFile(marker);
         }
-        told = null;
+        exact = null;
         ipsec.apply(wanted, only);
         applied = wanted;
-        told = only ? wanted : null;
+        exact = only ? wanted : null;
         if (encrypted.isEmpty()) {
-            Files.delete(used);
+            Files.delete(marker);
         }
     }
 
-    private static Ipsec.Config wanted(NodeNetworkConfig config, int port, List<JoinedNetwork> encrypted)
-            throws IOException {
+    private static Ipsec.Config wanted(NodeNetworkConfig config, List<JoinedNetwork> encrypted) throws IOException {
         Set<InetAddress> nodes = new HashSet<>();
         Set<Integer> identifiers = new HashSet<>();
         for (JoinedNetwork each : encrypted) {
@@ -101,7 +99,8 @@ final class OverlayEncryption {
         if (config.ipsecKeys().isEmpty() && !encrypted.isEmpty()) {
             throw new IOException("this node has received no IPsec keys from the managers");
         }
-        return new Ipsec.Config(config.dataAddress(), port, Ipsec.primaryFirst(config.ipsecKeys()), nodes, identifiers);
+        return new Ipsec.Config(
+                config.dataAddress(), config.vxlanPort(), Ipsec.primaryFirst(config.ipsecKeys()), nodes, identifiers);
     }
 
     /** Compares the kernel with the applied configuration. */

@@ -31,14 +31,14 @@ final class ProbedNodes {
     static Optional<ProbeTargets> of(
             NodeNetworkConfig config,
             int dataPort,
-            ServiceBindings known,
+            ServiceBindings bindings,
             @Nullable JoinedNetwork ingress,
             Path balancer) {
         if (config.keys().isEmpty()) {
             return Optional.empty();
         }
         Map<String, List<InetAddress>> addresses = new HashMap<>();
-        Map<String, InetAddress> ends = new HashMap<>();
+        Map<String, InetAddress> vteps = new HashMap<>();
         if (ingress != null) {
             ingress.peers.forEach((endpoint, peer) -> {
                 RemoteEntry<EndpointRecord> record = ingress.records.get(endpoint);
@@ -47,17 +47,17 @@ final class ProbedNodes {
                         && (record == null || record.value().getServiceId().isEmpty())) {
                     some.add(Subnet.parse(peer.value().getEndpointIp()).address());
                 }
-                ingress.host(endpoint).ifPresent(end -> ends.put(peer.owner(), end));
+                ingress.host(endpoint).ifPresent(vtep -> vteps.put(peer.owner(), vtep));
             });
         }
         List<ProbeTargets.Member> members = new ArrayList<>();
-        for (Gossip.Member member : known.members().values()) {
-            InetAddress end = ends.get(member.name());
+        for (Gossip.Member member : bindings.members().values()) {
+            InetAddress vtep = vteps.get(member.name());
             if (!member.address().equals(config.advertised())) {
                 members.add(new ProbeTargets.Member(
                         member.address(),
                         addresses.getOrDefault(member.name(), List.of()),
-                        end != null && member.answersMeshProbes() ? KernelServiceNetwork.probeAddress(end) : null));
+                        vtep != null && member.answersMeshProbes() ? KernelServiceNetwork.probeAddress(vtep) : null));
             }
         }
         return Optional.of(new ProbeTargets(

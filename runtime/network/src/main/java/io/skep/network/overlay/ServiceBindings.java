@@ -29,21 +29,21 @@ final class ServiceBindings {
     private final ServiceNetwork services;
 
     /**
-     * Names of the nodes that run Skep, also of those that are gone: what one has said is judged after it, and before
-     * it is heard again. A name stays with the data of one daemon.
+     * Names of the nodes that run Skep, including those that have left: a node's entries are handled after it leaves
+     * and before it rejoins. A name stays with one daemon's data directory.
      */
     private final Set<String> skepNodes = new HashSet<>();
 
     private Map<String, Gossip.Member> members = Map.of();
 
-    /** Hosts of others that do not answer at the moment. */
+    /** The remote hosts that do not reply to pings. */
     private Set<InetAddress> unreachable = Set.of();
 
     ServiceBindings(ServiceNetwork services) {
         this.services = services;
     }
 
-    /** A record is new, another one or gone. */
+    /** Applies the creation, change or removal of a record. */
     void changed(JoinedNetwork joined, @Nullable EndpointRecord before, @Nullable EndpointRecord after) {
         for (EndpointRecord each : new EndpointRecord[] {before, after}) {
             if (each == null || each.getServiceId().isEmpty()) {
@@ -60,21 +60,21 @@ final class ServiceBindings {
     }
 
     private void updateVip(JoinedNetwork joined, InetAddress virtual) {
-        Map<String, EndpointRecord> behind = new HashMap<>();
+        Map<String, EndpointRecord> records = new HashMap<>();
         Map<String, InetAddress> addresses = new HashMap<>();
         joined.forEachRecord((endpoint, record) -> {
             InetAddress task =
                     OverlayDnsRecords.backends(joined.network, record).get(virtual);
             if (task != null) {
-                behind.put(endpoint, record);
+                records.put(endpoint, record);
                 addresses.put(endpoint, task);
             }
         });
-        if (behind.isEmpty()) {
+        if (records.isEmpty()) {
             services.removeService(joined.network.id(), virtual);
             return;
         }
-        Set<String> ready = ready(joined, behind);
+        Set<String> ready = ready(joined, records);
         List<ServiceNetwork.Backend> backends = new ArrayList<>();
         addresses.forEach((endpoint, task) -> backends.add(new ServiceNetwork.Backend(task, ready.contains(endpoint))));
         services.putService(joined.network.id(), virtual, backends);
@@ -92,11 +92,11 @@ final class ServiceBindings {
                 enabled.add(endpoint);
             }
         });
-        Set<String> answering = new HashSet<>(enabled);
-        answering.removeIf(endpoint -> isOn(joined, endpoint, unreachable));
-        Set<String> attended = new HashSet<>(answering);
-        attended.removeIf(joined::isOrphaned);
-        return !attended.isEmpty() ? attended : answering.isEmpty() ? enabled : answering;
+        Set<String> reachable = new HashSet<>(enabled);
+        reachable.removeIf(endpoint -> isOn(joined, endpoint, unreachable));
+        Set<String> supervised = new HashSet<>(reachable);
+        supervised.removeIf(joined::isOrphaned);
+        return !supervised.isEmpty() ? supervised : reachable.isEmpty() ? enabled : reachable;
     }
 
     private static boolean isOn(JoinedNetwork joined, String endpoint, Set<InetAddress> hosts) {
@@ -134,7 +134,7 @@ final class ServiceBindings {
         }
     }
 
-    /** The network is no longer on this node, or other nodes are no longer heard. */
+    /** Removes the services of a network that this node has left. */
     void left(JoinedNetwork joined) {
         Set<InetAddress> addresses = new HashSet<>();
         Set<String> ids = new HashSet<>();
@@ -164,23 +164,23 @@ final class ServiceBindings {
 
     /** Republishes all services after the members or their ingress endpoints have changed. */
     void peersChanged(JoinedNetwork ingress) {
-        Map<InetAddress, InetAddress> ends = new HashMap<>();
+        Map<InetAddress, InetAddress> vteps = new HashMap<>();
         for (RemoteEntry<PeerRecord> peer : ingress.peers.values()) {
             if (runsSkep(peer)) {
                 Gossip.Member member = members.get(peer.owner());
                 OverlayDnsRecords.address(peer.value().getTunnelEndpointIp())
-                        .ifPresent(end -> ends.put(end, member == null ? end : member.address()));
+                        .ifPresent(vtep -> vteps.put(vtep, member == null ? vtep : member.address()));
             }
         }
-        services.peers(ends);
+        services.peers(vteps);
         Set<String> ids = new HashSet<>();
         ingress.allRecords().forEach(each -> ids.add(each.getServiceId()));
         ids.remove("");
         ids.forEach(id -> publish(ingress, id));
     }
 
-    private boolean runsSkep(RemoteEntry<?> told) {
-        return told.orphaned() || runsSkep(told.owner());
+    private boolean runsSkep(RemoteEntry<?> remote) {
+        return remote.orphaned() || runsSkep(remote.owner());
     }
 
     /** The members of gossip by name, this node too. */
@@ -193,40 +193,40 @@ final class ServiceBindings {
     }
 
     private void publish(JoinedNetwork ingress, String serviceId) {
-        Map<String, EndpointRecord> behind = new HashMap<>();
-        Map<String, ServiceNetwork.Location> places = new HashMap<>();
+        Map<String, EndpointRecord> records = new HashMap<>();
+        Map<String, ServiceNetwork.Location> locations = new HashMap<>();
         ingress.forEachRecord((endpoint, record) -> {
             if (record.getServiceId().equals(serviceId)
                     && OverlayDnsRecords.address(record.getEndpointIp()).isPresent()) {
                 locate(ingress, endpoint).ifPresent(at -> {
-                    behind.put(endpoint, record);
-                    places.put(endpoint, at);
+                    records.put(endpoint, record);
+                    locations.put(endpoint, at);
                 });
             }
         });
-        if (behind.isEmpty()) {
+        if (records.isEmpty()) {
             services.unpublish(serviceId);
             return;
         }
-        Set<String> ready = ready(ingress, behind);
+        Set<String> ready = ready(ingress, records);
         Map<InetAddress, ServiceNetwork.Task> tasks = new HashMap<>();
-        places.forEach((endpoint, at) -> {
+        locations.forEach((endpoint, at) -> {
             InetAddress address =
-                    Subnet.address(requireNonNull(behind.get(endpoint)).getEndpointIp());
+                    Subnet.address(requireNonNull(records.get(endpoint)).getEndpointIp());
             tasks.put(address, new ServiceNetwork.Task(address, ready.contains(endpoint), at));
         });
-        EndpointRecord any = behind.values().iterator().next();
+        EndpointRecord any = records.values().iterator().next();
         services.publish(serviceId, any.getServiceName(), ports(any), tasks.values());
     }
 
     /** Returns where a task is, or nothing until it is known how it is reached. */
     private Optional<ServiceNetwork.Location> locate(JoinedNetwork ingress, String endpoint) {
-        RemoteEntry<EndpointRecord> told = ingress.records.get(endpoint);
-        if (told == null) {
+        RemoteEntry<EndpointRecord> remote = ingress.records.get(endpoint);
+        if (remote == null) {
             return Optional.ofNullable(ingress.gatewayBridgeAddresses.get(endpoint))
                     .map(ServiceNetwork.Location.Local::new);
         }
-        return runsSkep(told)
+        return runsSkep(remote)
                 ? ingress.host(endpoint).map(ServiceNetwork.Location.SkepNode::new)
                 : Optional.of(new ServiceNetwork.Location.DockerNode());
     }

@@ -1,0 +1,198 @@
+package io.skep.network;
+
+import io.skep.common.EngineException;
+import io.skep.common.Subnet;
+import io.skep.engine.record.Sandbox;
+import io.skep.engine.record.SandboxEndpoint;
+import io.skep.network.dns.EmbeddedDnsServer;
+import io.skep.network.kernel.Bridges;
+import io.skep.network.kernel.NetworkDiff;
+import io.skep.network.kernel.NetworkNamespace;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sandbox of a running container: its record, its network namespace and its embedded DNS server.
+ *
+ * <p>The container's lock serializes changes; any thread may read.
+ */
+final class LiveSandbox {
+    private record Dns(EmbeddedDnsServer server, EmbeddedDnsServer.Resolver resolver) {}
+
+    private final @Nullable NetworkNamespace namespace;
+
+    /** Held while endpoints are removed, so that the reconciler does not restore them. */
+    private final ReentrantLock removal = new ReentrantLock();
+
+    /** Whether the container has stopped. Guarded by {@link #removal}. */
+    private boolean released;
+
+    private volatile Sandbox sandbox;
+    private volatile @Nullable Dns dns;
+
+    /** @param namespace null for a container on the host network */
+    LiveSandbox(Sandbox sandbox, @Nullable NetworkNamespace namespace) {
+        this.sandbox = sandbox;
+        this.namespace = namespace;
+    }
+
+    Sandbox sandbox() {
+        return sandbox;
+    }
+
+    void update(Sandbox next) {
+        sandbox = next;
+    }
+
+    String containerId() {
+        return sandbox.getContainerId();
+    }
+
+    String containerName() {
+        return sandbox.getContainerName();
+    }
+
+    /** Returns null for a container on the host network. */
+    @Nullable
+    NetworkNamespace namespace() {
+        return namespace;
+    }
+
+    NetworkNamespace requireNamespace() {
+        if (namespace == null) {
+            throw EngineException.invalid("the container uses the host network");
+        }
+        return namespace;
+    }
+
+    List<SandboxEndpoint> endpoints() {
+        return sandbox.getEndpointsList();
+    }
+
+    /** Returns the endpoints except the one on the gateway bridge, which users do not see. */
+    List<SandboxEndpoint> userEndpoints() {
+        return endpoints().stream()
+                .filter(each -> !each.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE))
+                .toList();
+    }
+
+    void addEndpoint(SandboxEndpoint endpoint) {
+        sandbox = sandbox.toBuilder().addEndpoints(endpoint).build();
+    }
+
+    /** Runs the teardown of an endpoint, and drops the endpoint if that succeeds. */
+    void removeEndpoint(SandboxEndpoint endpoint, NetworkDiff.Step teardown) throws IOException {
+        removal.lock();
+        try {
+            teardown.run();
+            sandbox = sandbox.toBuilder()
+                    .clearEndpoints()
+                    .addAllEndpoints(endpoints().stream()
+                            .filter(each -> !each.equals(endpoint))
+                            .toList())
+                    .build();
+        } finally {
+            removal.unlock();
+        }
+    }
+
+    /** Waits for a running repair, and prevents further ones. */
+    void markReleased() {
+        removal.lock();
+        try {
+            released = true;
+        } finally {
+            removal.unlock();
+        }
+    }
+
+    /** Runs a step while no endpoint can be removed; returns false, without waiting, if one is being removed. */
+    boolean whileStable(NetworkDiff.Step step) throws IOException {
+        if (!removal.tryLock()) {
+            return false;
+        }
+        try {
+            if (!released) {
+                step.run();
+            }
+            return true;
+        } finally {
+            removal.unlock();
+        }
+    }
+
+    static boolean hasGateway(SandboxEndpoint endpoint) {
+        return !endpoint.getSettings().getGateway().isEmpty()
+                || !endpoint.getSettings().getIpv6Gateway().isEmpty();
+    }
+
+    /** Returns the endpoint that has the container's default routes. */
+    Optional<SandboxEndpoint> gatewayEndpoint() {
+        return preferredGateway(endpoints().stream());
+    }
+
+    /** Returns the endpoint that published ports are forwarded to. On macvlan and ipvlan networks there is no NAT. */
+    Optional<SandboxEndpoint> publishedEndpoint() {
+        return preferredGateway(
+                endpoints().stream().filter(each -> !each.getHostLink().isEmpty()));
+    }
+
+    private static Optional<SandboxEndpoint> preferredGateway(Stream<SandboxEndpoint> endpoints) {
+        return endpoints
+                .filter(LiveSandbox::hasGateway)
+                .min(Comparator.comparingInt(
+                                (SandboxEndpoint each) -> -each.getSettings().getGwPriority())
+                        .thenComparing(SandboxEndpoint::getNetworkName));
+    }
+
+    /** Returns the default gateways: at most one for each family, IPv4 first. */
+    List<InetAddress> gateways() {
+        return gatewayEndpoint().map(SandboxEndpoint::getSettings).stream()
+                .flatMap(each -> Stream.of(each.getGateway(), each.getIpv6Gateway()))
+                .filter(each -> !each.isEmpty())
+                .map(Subnet::address)
+                .toList();
+    }
+
+    /** Returns the address that {@code host-gateway} stands for, or the empty string. */
+    String hostGateway() {
+        return gateways().stream().findFirst().map(Subnet::text).orElse("");
+    }
+
+    /** Points the container's default routes at its current gateways. */
+    void setDefaultRoutes() throws IOException {
+        if (namespace != null) {
+            Bridges.setGateways(
+                    namespace,
+                    gateways(),
+                    gatewayEndpoint().map(SandboxEndpoint::getLink).orElse(""));
+        }
+    }
+
+    void setDnsServer(EmbeddedDnsServer server, EmbeddedDnsServer.Resolver resolver) {
+        dns = new Dns(server, resolver);
+    }
+
+    boolean hasDnsServer() {
+        return dns != null;
+    }
+
+    /** Returns the resolver of its embedded DNS server, or null if it has none. */
+    EmbeddedDnsServer.@Nullable Resolver resolver() {
+        Dns current = dns;
+        return current == null ? null : current.resolver();
+    }
+
+    void closeDnsServer() throws IOException {
+        Dns current = dns;
+        if (current != null) {
+            current.server().close();
+        }
+    }
+}

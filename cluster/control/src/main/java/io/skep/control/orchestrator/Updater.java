@@ -101,7 +101,8 @@ public final class Updater implements Loop {
             return;
         }
         Run run = runs.get(id);
-        if (run == null || !run.version.equals(service.getSpecVersion())) {
+        boolean starts = run == null || !run.version.equals(service.getSpecVersion());
+        if (run == null || starts) {
             run = new Run(service);
             run.resume(state, now, service, keys);
             runs.put(id, run);
@@ -120,6 +121,9 @@ public final class Updater implements Loop {
                     run.toConstrain.add(task.getId());
                 }
             }
+        }
+        if (starts && !run.toDo.isEmpty()) {
+            run.resumeAfterCompletion(state, service);
         }
         run.slotCount = Math.max(run.slotCount, run.toDo.size() + run.inHand.size() + run.attempted.size());
         servicesToAdvance.add(id);
@@ -376,6 +380,29 @@ public final class Updater implements Loop {
             }
         }
 
+        /**
+         * Marks the slots as in flight that got a new task after the update had completed. Slots can be outdated that
+         * late, for example on a node that was down, and the parallelism applies to them too.
+         */
+        void resumeAfterCompletion(ClusterState state, Service service) {
+            if (isInProgress(service) || !service.getUpdateStatus().hasCompletedAt()) {
+                return;
+            }
+            Instant completedAt = ProtoTimes.instant(service.getUpdateStatus().getCompletedAt());
+            slots.forEach(state, service.getId(), (key, tasks) -> {
+                Task task = upToDate(
+                        state,
+                        service,
+                        tasks.stream().filter(Updater::isRunnable).toList());
+                if (task != null
+                        && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE
+                        && (toDo.contains(key) || !TaskStates.createdAt(task).isBefore(completedAt))) {
+                    toDo.remove(key);
+                    inHand.put(task.getId(), key);
+                }
+            });
+        }
+
         private void resume(Instant now, SlotKey key, Task task) {
             updated.put(task.getId(), Instant.MAX);
             Instant changedAt = TaskStates.statusTime(task);
@@ -567,6 +594,11 @@ public final class Updater implements Loop {
          * not running yet; returns whether there are any.
          */
         private boolean awaitReplaced(ClusterState state, Service service) {
+            Service current = state.services().get(service.getId());
+            if (current == null || !isInProgress(current)) {
+                // Nothing is to be reported as complete, and a task that stays pending would block later slots.
+                return false;
+            }
             for (SlotKey key : slots.of(service.getId())) {
                 if (slots.size(key) > 1 && !attempted.contains(key)) {
                     Task made = upToDate(

@@ -2,7 +2,9 @@ package io.skep.simulation.environment;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.PriorityQueue;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +45,9 @@ public final class VirtualTime {
     }
 
     private final PriorityQueue<Event> queue = new PriorityQueue<>();
+    /** Events that were scheduled for the current instant. They follow those in the queue, and need no sorting. */
+    private final ArrayDeque<Event> immediate = new ArrayDeque<>();
+
     private long now;
     private long order;
     private long happened;
@@ -67,19 +72,21 @@ public final class VirtualTime {
 
     public Event at(long nanos, Runnable what) {
         Event event = new Event(Math.max(now, nanos), order++, what);
-        queue.add(event);
+        (event.at == now ? immediate : queue).add(event);
         return event;
     }
 
     /** Lets the next event happen; returns false when there is none before the end. */
     public boolean step(long endNanos) {
         while (true) {
-            Event next = queue.peek();
+            Event earliest = queue.peek();
+            Queue<Event> source = immediate.isEmpty() || (earliest != null && earliest.at <= now) ? queue : immediate;
+            Event next = source.peek();
             if (next == null || next.at > endNanos) {
                 now = Math.max(now, endNanos);
                 return false;
             }
-            queue.remove();
+            source.remove();
             Runnable what = next.what;
             if (what != null) {
                 now = next.at;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.skep.store.Commit;
 import io.skep.store.StateMachine;
 import io.skep.store.Store;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +44,15 @@ public final class CheckedStateMachine implements StateMachine {
 
     @Override
     public Snapshot snapshot() {
-        return store.snapshot();
+        Snapshot frozen = store.snapshot();
+        // Encoded at most once, however often it is sent or restored.
+        ByteArrayOutputStream encoded = new ByteArrayOutputStream(0);
+        return out -> {
+            if (encoded.size() == 0) {
+                frozen.writeTo(encoded);
+            }
+            encoded.writeTo(out);
+        };
     }
 
     @Override

@@ -15,9 +15,12 @@ import io.skep.control.orchestrator.ReplicatedOrchestrator;
 import io.skep.control.orchestrator.RestartSupervisor;
 import io.skep.control.orchestrator.Slots;
 import io.skep.control.orchestrator.TaskReaper;
+import io.skep.control.orchestrator.TaskReplacer;
 import io.skep.control.orchestrator.Updater;
 import io.skep.control.scheduler.ConstraintEnforcer;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.VolumeEnforcer;
+import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Event;
@@ -50,7 +53,7 @@ import org.slf4j.LoggerFactory;
 public final class ControlLoop {
     /**
      * The approximate limit on one loop's changes per step. It bounds the duration of a step and the size of its log
-     * entry: twelve loops, 200 bytes per task change.
+     * entry: about fifteen loops, 200 bytes per task change.
      */
     public static final int CHANGES_PER_LOOP_MAX = 1000;
 
@@ -99,17 +102,29 @@ public final class ControlLoop {
      */
     public ControlLoop(ClusterState state, Instant now, IdSource ids, Supplier<List<Member>> members) {
         NodeLiveness liveness = new NodeLiveness(state, now);
-        this.handler = new CommandHandler(ids, liveness, members)::handle;
+        VolumePinner pinner = new VolumePinner(state, ids);
+        this.handler = withSurveys(new CommandHandler(ids, liveness, members), pinner);
         List<Loop> all = new ArrayList<>();
         all.add(liveness);
-        all.addAll(taskLoops(state, now, ids));
+        all.addAll(taskLoops(state, now, ids, pinner));
         all.add(new NetworkKeyRotator(now, ids));
         all.add(new RootCaRotator(ids));
         this.loops = List.copyOf(all);
     }
 
+    /** Returns a handler that passes the volume survey of each accepted command on to the loop that needs it. */
+    static Handler withSurveys(CommandHandler commands, VolumePinner pinner) {
+        return (transaction, now, command) -> {
+            CommandResult result = commands.handle(transaction, now, command);
+            if (command.hasVolumeSurvey()) {
+                pinner.surveyed(command.getVolumeSurvey());
+            }
+            return result;
+        };
+    }
+
     /** Returns the loops that make, place, update and remove tasks, in the order of their turns. */
-    static List<Loop> taskLoops(ClusterState state, Instant now, IdSource ids) {
+    static List<Loop> taskLoops(ClusterState state, Instant now, IdSource ids, VolumePinner pinner) {
         Slots slots = new Slots(state, ids);
         RestartSupervisor restarts = new RestartSupervisor(state, slots);
         Updater updater = new Updater(state, slots, restarts);
@@ -122,6 +137,9 @@ public final class ControlLoop {
                 new JobOrchestrator(state, slots, restarts),
                 updater,
                 restarts,
+                // After all loops that create tasks, so that the scheduler finds a record for every volume to pin.
+                pinner,
+                new VolumeEnforcer(state, new TaskReplacer(slots)),
                 new Allocator(state),
                 new Scheduler(state, now),
                 new ConstraintEnforcer(state),

@@ -1,5 +1,6 @@
 package io.skep.control;
 
+import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -45,7 +46,8 @@ final class ControlLoopBenchmark {
                 (transaction, at, command) -> {
                     throw new IllegalArgumentException("no commands here");
                 },
-                ControlLoop.taskLoops(state, now, ControlFixtures.ids(1)));
+                ControlLoop.taskLoops(
+                        state, now, ControlFixtures.ids(1), new VolumePinner(state, ControlFixtures.ids(2))));
     }
 
     private void run(int services, int replicas) {

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
+import io.skep.control.model.CommandException;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -53,9 +55,11 @@ public final class TestCluster {
     }
 
     private ControlLoop newLeader() {
+        VolumePinner pinner = new VolumePinner(world.state(), ids);
         return new ControlLoop(
-                new CommandHandler(ids, new NodeLiveness(world.state(), world.now()), List::of)::handle,
-                ControlLoop.taskLoops(world.state(), world.now(), ids));
+                ControlLoop.withSurveys(
+                        new CommandHandler(ids, new NodeLiveness(world.state(), world.now()), List::of), pinner),
+                ControlLoop.taskLoops(world.state(), world.now(), ids, pinner));
     }
 
     /** Replaces the leader: another one has to go on from the state alone. */
@@ -81,6 +85,11 @@ public final class TestCluster {
 
     /** Runs a command of a user; returns whether it was carried out, not refused. */
     public boolean attempt(Command.Builder command) {
+        return rejection(command) == null;
+    }
+
+    /** Runs a command of a user; returns why it was rejected, or null. */
+    public @Nullable String rejection(Command.Builder command) {
         Transaction transaction = world.begin();
         ControlLoop.Step step = loop.step(transaction, world.now(), List.of(command.build()));
         nextWake = step.nextWake();
@@ -88,7 +97,8 @@ public final class TestCluster {
             world.commit(transaction);
         }
         invariant.accept(world.state());
-        return step.outcomes().getFirst().error() == null;
+        CommandException error = step.outcomes().getFirst().error();
+        return error == null ? null : error.text();
     }
 
     public void step() {

@@ -11,6 +11,7 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateStatus;
+import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -95,6 +96,7 @@ final class ClusterEventLog {
                         logUpdate(before.getUpdateStatus(), service);
                     }
                 }
+                case VolumeRecord volume -> logVolume((VolumeRecord) event.before(), volume, event.after() == null);
                 default -> {}
             }
         }
@@ -143,6 +145,19 @@ final class ClusterEventLog {
                 level,
                 "node: " + change + " node.id=" + node.getId()
                         + (hostname.isEmpty() ? "" : " node.hostname=" + hostname));
+    }
+
+    private void logVolume(@Nullable VolumeRecord before, VolumeRecord volume, boolean removed) {
+        String fields = " volume.name=" + volume.getName() + " generation=" + volume.getGeneration();
+        if (removed) {
+            log(Level.INFO, "volume: record removed" + fields);
+        } else if (!volume.getNodeId().equals(before == null ? "" : before.getNodeId())) {
+            log(
+                    Level.INFO,
+                    volume.getNodeId().isEmpty()
+                            ? "volume: released" + fields
+                            : "volume: owner set" + fields + " node.id=" + volume.getNodeId());
+        }
     }
 
     private void logUpdate(UpdateStatus before, Service service) {

@@ -32,6 +32,8 @@ import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
 import io.skep.wire.Version;
 import io.skep.wire.VolumeAttachment;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeRecord;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -211,6 +213,7 @@ final class ReplayTest {
 
     private static String id(LogChange change) {
         return switch (change.getKindCase()) {
+            case VOLUME -> change.getVolume().getName();
             case NODE -> change.getNode().getId();
             case SERVICE -> change.getService().getId();
             case NETWORK -> change.getNetwork().getId();
@@ -317,7 +320,7 @@ final class ReplayTest {
 
     private static void change(Random random, Transaction transaction) {
         int number = random.nextInt(NAMES);
-        switch (random.nextInt(12)) {
+        switch (random.nextInt(14)) {
             case 0, 1 -> transaction.put(Kind.SERVICE, service(random, number));
             case 2 -> transaction.put(Kind.NODE, node(random, number));
             case 3 -> transaction.put(Kind.NETWORK, network(number));
@@ -328,6 +331,14 @@ final class ReplayTest {
                 transaction.recordResult(
                         "request-" + random.nextInt(20),
                         CommandResult.newBuilder().setId("result-" + number).build());
+            case 8 ->
+                transaction.put(
+                        Kind.VOLUME,
+                        VolumeRecord.newBuilder()
+                                .setName("volume-" + number)
+                                .setGeneration(random.nextInt(3))
+                                .build());
+            case 9 -> transaction.remove(Kind.VOLUME, "volume-" + number);
             default -> transaction.put(Kind.TASK, task(random, transaction.state(), number));
         }
     }
@@ -390,6 +401,11 @@ final class ReplayTest {
                     .setDiscreteResourceSpec(
                             DiscreteGenericResource.newBuilder().setKind("gpu").setValue(random.nextInt(3))));
             task.addVolumes(VolumeAttachment.newBuilder().setId("volume " + random.nextInt(2)));
+        }
+        for (int i = random.nextInt(3); i > 0; i--) {
+            task.addVolumeClaims(VolumeClaim.newBuilder()
+                    .setName("volume-" + random.nextInt(NAMES))
+                    .setGeneration(random.nextInt(2)));
         }
         return task.build();
     }
@@ -465,6 +481,13 @@ final class ReplayTest {
             assertThat(Set.copyOf(one.tasksOfNode("node-" + number)))
                     .isEqualTo(Set.copyOf(other.tasksOfNode("node-" + number)))
                     .isEqualTo(having(one, "node-" + number, false));
+            String volume = "volume-" + number;
+            assertThat(Set.copyOf(one.tasksOfVolume(volume)))
+                    .isEqualTo(Set.copyOf(other.tasksOfVolume(volume)))
+                    .containsExactlyInAnyOrderElementsOf(one.tasks().values().stream()
+                            .filter(task -> task.getVolumeClaimsList().stream()
+                                    .anyMatch(claim -> claim.getName().equals(volume)))
+                            .toList());
             Service named = one.services().byName("SERVICE " + number);
             assertThat(named).isEqualTo(one.services().get("service-" + number));
             assertThat(other.services().byName("service " + number)).isEqualTo(named);

@@ -14,6 +14,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.remote.NodeCallInput;
 import io.skep.api.remote.PeerBlobEndpoint;
+import io.skep.api.volume.LocalVolumeEndpoints;
 import io.skep.engine.Engine;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.node.SwarmNode;
@@ -50,6 +51,7 @@ public final class NodeCallHandler {
         new ContainerList(engineProvider).addTo(forManagers);
         new PeerBlobEndpoint(engineProvider).addTo(forManagers);
         new BuildEndpoints(engineProvider, null).addBuildKitEndpoints(forManagers);
+        new LocalVolumeEndpoints(engineProvider).addTo(forManagers);
         new RegistryReplicationEndpoints(engineProvider).addTo(forManagers);
     }
 

@@ -123,6 +123,11 @@ final class ManagedTask {
         return task;
     }
 
+    /** Returns whether the task was told to stop and may still be running. */
+    boolean isStopping() {
+        return shouldStop() && !isTerminal();
+    }
+
     /** A manager assigns the task, for the first time or again. */
     void assign(Task next, StatusReporter to) {
         reporter = to;
@@ -167,7 +172,7 @@ final class ManagedTask {
 
     /** Reacts to a changed desired state by cancelling a conflicting operation or delay. */
     private void reconcile() {
-        if (shouldStop() && !isTerminal()) {
+        if (isStopping()) {
             if (active == null) {
                 cancelDelay();
             } else if (active.step.compareTo(Step.SHUTDOWN) < 0) {
@@ -213,7 +218,13 @@ final class ManagedTask {
         }
         switch (status.getState()) {
             case PREPARING -> startWhenDependenciesReady(Step.PREPARE);
-            case STARTING -> startWhenDependenciesReady(Step.START);
+            case STARTING -> {
+                if (manager.hasOutgoingWriter(task)) {
+                    retryAfter(RETRY);
+                } else {
+                    startWhenDependenciesReady(Step.START);
+                }
+            }
             case RUNNING -> startOperation(Step.AWAIT);
             default -> {
                 // Waits for a higher desired state.

@@ -12,6 +12,7 @@ import io.skep.wire.ResourceReference;
 import io.skep.wire.Secret;
 import io.skep.wire.SecretReference;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeClaim;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -153,6 +154,24 @@ public final class TaskManager implements TaskRunner {
     void forget(String taskId) {
         tasks.remove(taskId);
         store.remove(taskId);
+    }
+
+    /**
+     * Returns whether a task that is stopping still writes to one of a task's pinned volumes. The scheduler waits for
+     * such writers too, but not for those that it has marked as orphaned or rejected.
+     */
+    boolean hasOutgoingWriter(Task task) {
+        for (VolumeClaim claim : task.getVolumeClaimsList()) {
+            for (ManagedTask other : tasks.values()) {
+                if (other.isStopping()
+                        && other.task().getVolumeClaimsList().stream()
+                                .anyMatch(held ->
+                                        held.getWriter() && held.getName().equals(claim.getName()))) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     /** Returns the name of a missing secret or config of a task, or null. */

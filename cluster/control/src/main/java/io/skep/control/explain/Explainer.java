@@ -40,6 +40,7 @@ public final class Explainer {
     private final Slots slots;
     private final Scheduler scheduler;
     private final TaskExplainer taskExplainer;
+    private final VolumeExplainer volumeExplainer;
 
     /**
      * Makes one for a moment.
@@ -52,6 +53,7 @@ public final class Explainer {
         this.visible = seen;
         this.slots = new Slots(state, new NoIds());
         this.scheduler = new Scheduler(state, now);
+        this.volumeExplainer = new VolumeExplainer(state, seen, scheduler);
         this.taskExplainer = new TaskExplainer(state, seen, now, slots, new RestartSupervisor(state, slots), scheduler);
     }
 
@@ -99,6 +101,7 @@ public final class Explainer {
         if (TaskStates.isGlobal(service)) {
             addSkippedNodes(service, newest, findings);
         }
+        volumeExplainer.addAmbiguous(service, findings);
         int conditions = addConditions(service, newest, findings);
         return new Explanation(
                 "service",
@@ -303,6 +306,9 @@ public final class Explainer {
                                             + " and can reach a manager on port 2377",
                                     "docker info")));
         }
+        if (!available) {
+            volumeExplainer.addStranded(node, findings);
+        }
         return new Explanation("node", node.getId(), name, summary + conditionCount(conditions), findings.list());
     }
 
@@ -316,7 +322,11 @@ public final class Explainer {
                 String name = DisplayFormat.serviceName(service);
                 PlacementExplainer words = new PlacementExplainer(state, visible, name);
                 scheduler.visitNode(sample(service), node.getId(), (load, filters, ofService) -> {
-                    List<String> reasons = words.reasons(load, filters, ofService);
+                    List<String> reasons = new ArrayList<>(words.reasons(load, filters, ofService));
+                    String volume = volumeExplainer.pinnedElsewhere(service, node);
+                    if (volume != null) {
+                        reasons.add("volume " + volume + " is pinned to another node");
+                    }
                     if (!reasons.isEmpty()) {
                         names.computeIfAbsent(reasons, key -> new ArrayList<>()).add(name);
                     } else if (running == 0) {

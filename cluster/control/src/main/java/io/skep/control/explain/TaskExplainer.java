@@ -175,6 +175,10 @@ final class TaskExplainer {
             String error = task.getStatus().getErr();
             return Diagnosis.of("pending: waiting for network allocation" + (error.isEmpty() ? "" : ": " + error));
         }
+        Diagnosis byVolume = new VolumeExplainer(state, visible, scheduler).pending(task);
+        if (byVolume != null) {
+            return byVolume;
+        }
         Diagnosis diagnosis = placement(task);
         if (before == null || before.getNodeId().isEmpty()) {
             return diagnosis;
@@ -412,7 +416,9 @@ final class TaskExplainer {
                 .map(Mount::getSource)
                 .toList();
         Node home = state.nodes().get(before.getNodeId());
-        if (volumes.isEmpty() || before.getNodeId().equals(task.getNodeId())) {
+        if (volumes.isEmpty()
+                || task.getVolumeClaimsCount() > 0
+                || before.getNodeId().equals(task.getNodeId())) {
             return new Hint[0];
         }
         String which = volumes.size() == 1 ? "its local volume " : "its local volumes ";

@@ -4,6 +4,8 @@ import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.VolumeObstacle;
+import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -27,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +60,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Placing a task costs O(log nodes), and a group costs O(tasks of its service). An uncached requirement costs
- * O(nodes), as does the first unschedulable task.
+ * O(nodes), as does the first unschedulable task. Tasks that may have pinned volumes are placed one by one, as
+ * {@link VolumePlacement} allows.
  *
  * <p><b>Bounds.</b> All pools except the newest together hold at most {@value #POOLED_PER_NODE_MAX} entries per node.
  * Reasons are cached for {@value #REASONS_MAX} node-group pairs plus the newest group. Both caches use LRU eviction.
@@ -150,6 +154,7 @@ public final class Scheduler implements Loop {
     private final Set<String> boundToTry = new LinkedHashSet<>();
     private final Set<String> neverStarted = new LinkedHashSet<>();
     private boolean capacityChanged;
+    private boolean volumesChanged;
     private @Nullable Instant retryAt;
 
     public Scheduler(ClusterState state, Instant now) {
@@ -179,6 +184,9 @@ public final class Scheduler implements Loop {
             observeNode(node);
         }
         Event<Task> task = event.as(Kind.TASK);
+        if (event.kind() == Kind.VOLUME || (task != null && task.object().getVolumeClaimsCount() > 0)) {
+            volumesChanged = true;
+        }
         if (task != null) {
             observeTask(task.before(), task.after() == null ? asOrphaned(task.object()) : task.after());
         }
@@ -338,6 +346,11 @@ public final class Scheduler implements Loop {
     @Override
     public void act(Transaction transaction, Instant now) {
         failures.expire(now);
+        if (volumesChanged) {
+            volumesChanged = false;
+            capacityChanged = true;
+            boundByNode.values().forEach(boundToTry::addAll);
+        }
         while (!neverStarted.isEmpty() && !transaction.isFull()) {
             shutDownUnassigned(transaction, now, removeFirst(neverStarted));
         }
@@ -442,12 +455,22 @@ public final class Scheduler implements Loop {
             explain(transaction, now, task, "");
             return;
         }
+        VolumePlacement volumes = VolumePlacement.of(transaction.state(), task);
+        VolumeObstacle obstacle = volumes.obstacle();
+        if (obstacle != null) {
+            explain(transaction, now, task, obstacle.message());
+            return;
+        }
         NodeFilter reason = lastFilters.of(task).rejection(load, countOn(load, task));
         if (reason != null) {
             explain(transaction, now, task, reason.explain(1));
             return;
         }
-        assign(transaction, task, load, status(TaskState.ASSIGNED, CONFIRMED, now));
+        assign(
+                transaction,
+                volumes.claim(transaction, task, load.nodeId()),
+                load,
+                status(TaskState.ASSIGNED, CONFIRMED, now));
     }
 
     private int countOn(NodeLoad load, Task task) {
@@ -461,10 +484,15 @@ public final class Scheduler implements Loop {
         NodeFilters filters = lastFilters.of(sample);
         // Stays the same object while tasks are counted, even if it is empty at first.
         SlotCounts counts = ofService.computeIfAbsent(group.serviceId(), id -> new SlotCounts());
-        NodeRejections rejected = rejections.get(filters);
-        boolean done = (rejected != null && !rejected.acceptsAny(counts))
-                ? explain(transaction, now, waitingTasks, rejected)
-                : place(transaction, now, waitingTasks, filters, counts);
+        boolean done;
+        if (VolumePlacement.mayApply(transaction.state(), sample)) {
+            done = placeWithVolumes(transaction, now, waitingTasks, filters, counts);
+        } else {
+            NodeRejections rejected = rejections.get(filters);
+            done = (rejected != null && !rejected.acceptsAny(counts))
+                    ? explain(transaction, now, waitingTasks, rejected)
+                    : place(transaction, now, waitingTasks, filters, counts);
+        }
         if (counts.isEmpty()) {
             ofService.remove(group.serviceId());
         }
@@ -474,12 +502,7 @@ public final class Scheduler implements Loop {
     private boolean place(
             Transaction transaction, Instant now, PendingGroup waitingTasks, NodeFilters filters, SlotCounts counts) {
         Task sample = waitingTasks.tasks.values().iterator().next();
-        NodePool pool = pools.getOrCreate(
-                filters.requirement(),
-                requirement -> new NodePool(requirement, loads, index),
-                (long) POOLED_PER_NODE_MAX * loads.size());
-        pool.catchUp();
-        GroupPlacement placement = new GroupPlacement(pool, loads, filters, counts, failures, sample, now);
+        GroupPlacement placement = beginPlacement(filters, counts, sample, now);
         TaskStatus status = status(TaskState.ASSIGNED, ASSIGNED, now);
         boolean done = true;
         boolean full = false;
@@ -497,13 +520,106 @@ public final class Scheduler implements Loop {
             placement.offerAgain(load);
         }
         placement.finish();
-        if (full) {
-            NodeRejections rejected =
-                    rejections.getOrCreate(filters, unknown -> new NodeRejections(unknown, loads), REASONS_MAX);
-            rejected.acceptsAny(counts);
-            done = explain(transaction, now, waitingTasks, rejected);
+        return full ? explain(transaction, now, waitingTasks, rejections(filters, counts)) : done;
+    }
+
+    private GroupPlacement beginPlacement(NodeFilters filters, SlotCounts counts, Task sample, Instant now) {
+        NodePool pool = pools.getOrCreate(
+                filters.requirement(),
+                requirement -> new NodePool(requirement, loads, index),
+                (long) POOLED_PER_NODE_MAX * loads.size());
+        pool.catchUp();
+        return new GroupPlacement(pool, loads, filters, counts, failures, sample, now);
+    }
+
+    private NodeRejections rejections(NodeFilters filters, SlotCounts counts) {
+        NodeRejections rejected =
+                rejections.getOrCreate(filters, unknown -> new NodeRejections(unknown, loads), REASONS_MAX);
+        rejected.acceptsAny(counts);
+        return rejected;
+    }
+
+    /** Places tasks one by one, because each may have its own volumes, and may decide the owner for the next. */
+    private boolean placeWithVolumes(
+            Transaction transaction, Instant now, PendingGroup waitingTasks, NodeFilters filters, SlotCounts counts) {
+        waitingTasks.explained = null;
+        for (Task task : waitingTasks.tasks.values()) {
+            if (transaction.isFull()) {
+                return false;
+            }
+            VolumePlacement volumes = VolumePlacement.of(transaction.state(), task);
+            VolumeObstacle obstacle = volumes.obstacle();
+            String why;
+            if (obstacle != null) {
+                why = obstacle.message();
+            } else {
+                why = volumes.ownerId().isEmpty()
+                        ? placeOnAnyNode(transaction, now, task, volumes, filters, counts)
+                        : placeOnOwner(transaction, now, task, volumes, filters);
+            }
+            if (why != null) {
+                explain(transaction, now, task, why);
+            }
         }
-        return done;
+        return true;
+    }
+
+    /** Returns why the task stays pending, or null if it was assigned. */
+    private @Nullable String placeOnOwner(
+            Transaction transaction, Instant now, Task task, VolumePlacement volumes, NodeFilters filters) {
+        NodeLoad load = Objects.requireNonNull(loads.get(volumes.ownerId()));
+        NodeFilter reason = filters.rejection(load, countOn(load, task));
+        if (reason != null) {
+            return volumes.ownerRejected(reason.explain(1)).message();
+        }
+        assign(
+                transaction,
+                volumes.claim(transaction, task, load.nodeId()),
+                load,
+                status(TaskState.ASSIGNED, ASSIGNED, now));
+        return null;
+    }
+
+    /** Returns why the task stays pending, or null if it was assigned. */
+    private @Nullable String placeOnAnyNode(
+            Transaction transaction,
+            Instant now,
+            Task task,
+            VolumePlacement volumes,
+            NodeFilters filters,
+            SlotCounts counts) {
+        NodeRejections known = rejections.get(filters);
+        if (known != null && !known.acceptsAny(counts)) {
+            return noSuitableNode(known);
+        }
+        GroupPlacement placement = beginPlacement(filters, counts, task, now);
+        String excluded = null;
+        NodeLoad load = placement.takeBestNode();
+        while (load != null) {
+            VolumeObstacle exclusion = volumes.exclusion(load.nodeId());
+            if (exclusion == null) {
+                assign(
+                        transaction,
+                        volumes.claim(transaction, task, load.nodeId()),
+                        load,
+                        status(TaskState.ASSIGNED, ASSIGNED, now));
+                break;
+            }
+            // The same one at every attempt, whatever the nodes' ranks, so that the status is not rewritten.
+            String why = exclusion.message();
+            excluded = excluded == null || why.compareTo(excluded) < 0 ? why : excluded;
+            load = placement.takeBestNode();
+        }
+        placement.finish();
+        if (load != null) {
+            return null;
+        }
+        return excluded != null ? excluded : noSuitableNode(rejections(filters, counts));
+    }
+
+    private static String noSuitableNode(NodeRejections rejected) {
+        String reasons = rejected.explanation();
+        return reasons.isEmpty() ? "no suitable node" : "no suitable node (" + reasons + ")";
     }
 
     private void assign(Transaction transaction, Task task, NodeLoad load, TaskStatus status) {
@@ -519,8 +635,7 @@ public final class Scheduler implements Loop {
 
     /** Tells the tasks that still wait why; returns false when it had to stop before the last of them. */
     private boolean explain(Transaction transaction, Instant now, PendingGroup waitingTasks, NodeRejections rejected) {
-        String reasons = rejected.explanation();
-        String why = reasons.isEmpty() ? "no suitable node" : "no suitable node (" + reasons + ")";
+        String why = noSuitableNode(rejected);
         if (why.equals(waitingTasks.explained)) {
             return true;
         }

@@ -1,7 +1,9 @@
 package io.skep.control.volume;
 
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -75,9 +77,9 @@ public final class VolumePlacement {
     }
 
     /** Returns why the volumes keep the task pending, whatever the scheduler's filters say, or null. */
-    public @Nullable String obstacle() {
+    public @Nullable VolumeObstacle obstacle() {
         for (VolumeRecord volume : volumes) {
-            String obstacle = obstacle(volume);
+            VolumeObstacle obstacle = obstacle(volume);
             if (obstacle != null) {
                 return obstacle;
             }
@@ -86,55 +88,77 @@ public final class VolumePlacement {
         return nodeId.isEmpty() ? null : exclusion(nodeId);
     }
 
-    private @Nullable String obstacle(VolumeRecord volume) {
+    private @Nullable VolumeObstacle obstacle(VolumeRecord volume) {
         String name = volume.getName();
         if (volume.hasHold()) {
-            return "volume " + name + " is held: " + volume.getHold().getReason();
+            return new VolumeObstacle(
+                    "volume " + name + " is held: " + volume.getHold().getReason());
         }
         if (volume.getNodeId().isEmpty()) {
             return volume.getAmbiguous()
-                    ? "volume " + name + " exists on several nodes ("
-                            + String.join(", ", VolumeRecords.holderNames(state, volume))
-                            + "); choose one with \"skep volume adopt " + name + " --node NODE\""
+                    ? new VolumeObstacle(
+                            "volume " + name + " exists on several nodes ("
+                                    + String.join(", ", VolumeRecords.holderNames(state, volume)) + ")",
+                            new Choice("choose the copy to use", "skep volume adopt " + name + " --node NODE"),
+                            release(volume))
                     : null;
         }
         VolumeRecord first = Objects.requireNonNull(owned());
         if (!first.getNodeId().equals(volume.getNodeId())) {
-            return pinned(first) + ", but " + pinned(volume) + "; move one of them with \"skep volume move\"";
+            return new VolumeObstacle(pinned(first) + ", but " + pinned(volume), move(volume), release(volume));
         }
         if (!task.getNodeId().isEmpty() && !task.getNodeId().equals(volume.getNodeId())) {
-            return pinned(volume) + "; constrain this global service to that node, or use another volume name";
+            return new VolumeObstacle(
+                    pinned(volume),
+                    new Choice("constrain this global service to that node", ""),
+                    new Choice("give it a volume of another name", ""));
         }
         Node owner = state.nodes().get(volume.getNodeId());
         if (owner == null) {
-            return pinned(volume) + ", which was removed from the swarm; restore a backup, or " + release(volume);
+            return new VolumeObstacle(
+                    pinned(volume) + ", which was removed from the swarm",
+                    new Choice("join that host again and use its copy", "skep volume adopt " + name + " --node NODE"),
+                    restore(volume),
+                    release(volume));
         }
         if (owner.getStatus().getState() != NodeStatus.State.READY) {
-            return pinned(volume) + ", which is down; wait for the node, restore a backup, or " + release(volume);
+            return new VolumeObstacle(
+                    pinned(volume) + ", which is down",
+                    new Choice("wait for the node", ""),
+                    restore(volume),
+                    release(volume));
         }
         if (owner.getSpec().getAvailability() != Availability.ACTIVE) {
-            return pinned(volume) + ", which is "
-                    + (owner.getSpec().getAvailability() == Availability.DRAIN ? "drained" : "paused")
-                    + "; activate the node, move the volume, or " + release(volume);
+            return new VolumeObstacle(
+                    pinned(volume) + ", which is "
+                            + (owner.getSpec().getAvailability() == Availability.DRAIN ? "drained" : "paused"),
+                    new Choice(
+                            "activate the node",
+                            "docker node update --availability active "
+                                    + DisplayFormat.shellQuote(DisplayFormat.name(owner))),
+                    move(volume),
+                    release(volume));
         }
         return null;
     }
 
-    /** Returns why the task cannot start on a node that no other node's ownership rules out, or null. */
-    public @Nullable String exclusion(String nodeId) {
+    /** Returns why the task cannot start on a node that owns its volumes or would become their owner, or null. */
+    public @Nullable VolumeObstacle exclusion(String nodeId) {
         for (VolumeRecord volume : volumes) {
-            String name = volume.getName();
             if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
                 String node = VolumeRecords.nodeName(state, nodeId);
-                String arguments = name + " --node " + DisplayFormat.shellQuote(node);
-                return "node " + node + " has a stale copy of volume " + name + "; delete it with \"skep volume rm "
-                        + arguments + "\", or use it with \"skep volume adopt " + arguments + "\"";
+                String arguments = volume.getName() + " --node " + DisplayFormat.shellQuote(node);
+                return new VolumeObstacle(
+                        "node " + node + " has a stale copy of volume " + volume.getName(),
+                        new Choice("delete the copy", "skep volume rm " + arguments),
+                        new Choice("use it", "skep volume adopt " + arguments));
             }
         }
         for (VolumeRecord volume : volumes) {
             for (Task other : state.tasksOfVolume(volume.getName())) {
                 if (isOutgoingWriter(volume, other, nodeId)) {
-                    return "volume " + volume.getName() + " is still in use by a task that is shutting down";
+                    return new VolumeObstacle(
+                            "waiting for the previous writer of volume " + volume.getName() + " to stop");
                 }
             }
         }
@@ -155,19 +179,36 @@ public final class VolumePlacement {
         return other.getServiceId().equals(task.getServiceId()) && other.getSlot() == task.getSlot();
     }
 
-    /** Returns the message for a task whose volume's owner fails one of the scheduler's filters. */
-    public String ownerRejected(String reason) {
+    /** Returns the obstacle of a task whose volume's owner fails one of the scheduler's filters. */
+    public VolumeObstacle ownerRejected(String reason) {
         VolumeRecord volume = Objects.requireNonNull(owned());
-        return pinned(volume) + ", which cannot run this task (" + reason
-                + "); change the service or the node, move the volume, or " + release(volume);
+        return new VolumeObstacle(
+                pinned(volume) + ", which cannot run this task (" + reason + ")",
+                new Choice("change the service or the node", ""),
+                move(volume),
+                release(volume));
     }
 
     private String pinned(VolumeRecord volume) {
         return "volume " + volume.getName() + " is pinned to node " + VolumeRecords.ownerName(state, volume);
     }
 
-    private static String release(VolumeRecord volume) {
-        return "start empty with \"skep volume release " + volume.getName() + "\"";
+    private Choice move(VolumeRecord volume) {
+        Node owner = state.nodes().get(volume.getNodeId());
+        return owner == null || NodeCapabilities.isSkep(owner)
+                ? new Choice("move the volume", "skep volume move " + volume.getName() + " --to NODE")
+                : new Choice(
+                        "copy the volume to another node yourself, as Skep cannot move it from Docker Engine, and use"
+                                + " that copy",
+                        "skep volume adopt " + volume.getName() + " --node NODE");
+    }
+
+    private static Choice restore(VolumeRecord volume) {
+        return new Choice("restore a backup", "skep volume restore " + volume.getName() + " --to NODE");
+    }
+
+    private static Choice release(VolumeRecord volume) {
+        return new Choice("start empty", "skep volume release " + volume.getName());
     }
 
     /** Makes a node the owner of the volumes that have none, and returns the task with its claims. */

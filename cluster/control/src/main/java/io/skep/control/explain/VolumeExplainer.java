@@ -1,0 +1,121 @@
+package io.skep.control.explain;
+
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeObstacle;
+import io.skep.control.volume.VolumePlacement;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.VolumeWarnings;
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Explains how pinned volumes affect a task, a service or a node. */
+final class VolumeExplainer {
+    private final ClusterState state;
+    private final ClusterState visible;
+    private final Scheduler scheduler;
+
+    VolumeExplainer(ClusterState state, ClusterState visible, Scheduler scheduler) {
+        this.state = state;
+        this.visible = visible;
+        this.scheduler = scheduler;
+    }
+
+    /** Returns why a task's volumes keep it pending, or null if they do not. */
+    @Nullable
+    Diagnosis pending(Task task) {
+        VolumePlacement volumes = VolumePlacement.of(state, task);
+        if (volumes.volumes().isEmpty()) {
+            return null;
+        }
+        VolumeObstacle obstacle = volumes.obstacle();
+        if (obstacle != null) {
+            return diagnosis(obstacle);
+        }
+        return volumes.ownerId().isEmpty() ? withoutOwner(task, volumes) : onOwner(task, volumes);
+    }
+
+    private Diagnosis onOwner(Task task, VolumePlacement volumes) {
+        PlacementExplainer placement = new PlacementExplainer(
+                state, visible, task.getServiceAnnotations().getName());
+        List<String> reasons = new ArrayList<>();
+        scheduler.visitNode(
+                task,
+                volumes.ownerId(),
+                (load, filters, ofService) -> reasons.addAll(placement.reasons(load, filters, ofService)));
+        return reasons.isEmpty()
+                ? Diagnosis.of("pending: about to be scheduled on the node that has its volume")
+                : diagnosis(volumes.ownerRejected(String.join(", ", reasons)));
+    }
+
+    private @Nullable Diagnosis withoutOwner(Task task, VolumePlacement volumes) {
+        List<String> suitable = new ArrayList<>();
+        scheduler.forEachNode(task, (load, filters, ofService) -> {
+            Node node = load.node();
+            if (node != null && filters.rejections(load, ofService).isEmpty()) {
+                suitable.add(node.getId());
+            }
+        });
+        VolumeObstacle exclusion = null;
+        for (String nodeId : suitable) {
+            exclusion = volumes.exclusion(nodeId);
+            if (exclusion == null) {
+                return null;
+            }
+        }
+        return exclusion == null ? null : diagnosis(exclusion);
+    }
+
+    private static Diagnosis diagnosis(VolumeObstacle obstacle) {
+        return new Diagnosis(
+                "pending: " + obstacle.cause(),
+                List.of(),
+                obstacle.choices().stream()
+                        .map(choice -> new Hint(choice.text(), choice.command()))
+                        .toList());
+    }
+
+    /** Adds the volumes of a service that wait for an administrator's choice while its tasks run. */
+    void addAmbiguous(Service service, FindingCollector findings) {
+        VolumeRecords.mounts(state, service).stream()
+                .map(NamedMount::name)
+                .distinct()
+                .forEach(name -> {
+                    VolumeRecord volume = visible.volumes().get(name);
+                    if (volume != null && volume.getAmbiguous()) {
+                        findings.add("volume " + name, Diagnosis.of(VolumeWarnings.ambiguity(visible, volume)));
+                    }
+                });
+    }
+
+    /** Adds the volumes that are pinned to a node which accepts no tasks. */
+    void addStranded(Node node, FindingCollector findings) {
+        for (String name : VolumeRecords.pinnedTo(visible, node.getId())) {
+            findings.add(
+                    "volume " + name, Diagnosis.of("pinned to this node, so new tasks that mount it stay pending"));
+        }
+    }
+
+    /** Returns the name of a volume that ties all tasks of a service to another node, or null. */
+    @Nullable
+    String pinnedElsewhere(Service service, Node node) {
+        for (NamedMount mount : NamedMount.of(service, 1)) {
+            VolumeRecord volume = state.volumes().get(mount.name());
+            if (volume != null
+                    && volume.getKind() == VolumeRecord.Kind.PINNED
+                    && !volume.getNodeId().isEmpty()
+                    && !volume.getNodeId().equals(node.getId())) {
+                return mount.name();
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,88 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.Constraints;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.UpdateConfig.UpdateOrder;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeSettings;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Words the warnings about a service's volumes that its creation or update returns. */
+public final class VolumeWarnings {
+    private static final int WARNINGS_MAX = 10;
+
+    private VolumeWarnings() {}
+
+    /** Returns the warnings for a service, given the state that its command left. */
+    public static List<String> of(ClusterState state, Service service) {
+        Set<String> warnings = new LinkedHashSet<>();
+        for (NamedMount mount : VolumeRecords.mounts(state, service)) {
+            VolumeRecord volume = state.volumes().get(mount.name());
+            if (volume == null) {
+                addUnpinned(state, service, mount, warnings);
+            } else if (volume.getKind() == VolumeRecord.Kind.PINNED) {
+                addPinned(state, service, mount, volume, warnings);
+            }
+        }
+        return warnings.stream().limit(WARNINGS_MAX).toList();
+    }
+
+    private static void addUnpinned(ClusterState state, Service service, NamedMount mount, Set<String> warnings) {
+        VolumeSettings settings = VolumeRecords.settings(state);
+        String unpinned = "volume " + mount.mount().getSource() + " is not pinned";
+        if (settings.getPolicy() != VolumeSettings.Policy.PINNED) {
+            if (mount.followsPolicy(service.getSpec())) {
+                warnings.add(unpinned + ": a task that is rescheduled to another node starts with an empty volume."
+                        + " To keep tasks with their data, run: skep volume policy pinned");
+            }
+        } else if (NamedMount.label(mount.mount()).isEmpty()
+                && mount.isWriter()
+                && !TaskStates.isGlobal(service)
+                && !settings.getExemptList().contains(mount.name())) {
+            warnings.add(unpinned + ", because several tasks write to it: each node has its own copy. Put"
+                    + " {{.Task.Slot}} in its name, or label it " + NamedMount.LABEL + "=pinned or ephemeral");
+        }
+    }
+
+    private static void addPinned(
+            ClusterState state, Service service, NamedMount mount, VolumeRecord volume, Set<String> warnings) {
+        ServiceSpec spec = service.getSpec();
+        String pinned = "volume " + mount.name() + " is pinned";
+        if (volume.getAmbiguous()) {
+            warnings.add(ambiguity(state, volume));
+        }
+        if (mount.isEphemeral()) {
+            warnings.add(pinned + " despite its label, because another service mounts it without that label");
+        }
+        if (TaskStates.isGlobal(service)) {
+            warnings.add(pinned + ", so this service's tasks on all other nodes stay pending");
+        } else if (mount.hasSeveralWriters(spec)) {
+            warnings.add(pinned + ", so all replicas run on one node and write to the same files");
+        }
+        if (mount.isWriter() && spec.getUpdate().getOrder() == UpdateOrder.START_FIRST) {
+            warnings.add("volume " + mount.mount().getSource()
+                    + " is pinned, so updates stop a task before they start its replacement, despite start-first");
+        }
+        Node owner = state.nodes().get(volume.getNodeId());
+        if (owner != null && !Constraints.match(Constraints.of(spec.getTask().getPlacement()), owner)) {
+            warnings.add(pinned + " to node " + VolumeRecords.ownerName(state, volume)
+                    + ", which does not satisfy the service's constraints, so its task stays pending");
+        }
+    }
+
+    /** Lists the nodes that have an ambiguous volume, and says what happens until one is chosen. */
+    public static String ambiguity(ClusterState state, VolumeRecord volume) {
+        return "volume " + volume.getName() + " exists on several nodes ("
+                + String.join(", ", VolumeRecords.holderNames(state, volume)) + "). "
+                + (volume.getNodeId().isEmpty()
+                        ? "No new task starts"
+                        : "Its tasks stay on " + VolumeRecords.ownerName(state, volume) + ", where it is in use,")
+                + " until you choose one: skep volume adopt " + volume.getName() + " --node NODE";
+    }
+}

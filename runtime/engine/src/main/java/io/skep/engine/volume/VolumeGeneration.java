@@ -1,0 +1,59 @@
+package io.skep.engine.volume;
+
+import io.skep.engine.record.Volume;
+import io.skep.linux.AtomicFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Marks a local volume as one generation of a pinned volume. The mark is a file beside the data directory, so
+ * containers do not see it and it is deleted with the volume.
+ *
+ * @param uid identifies the cluster's record of the volume
+ */
+public record VolumeGeneration(String uid, long number) {
+    private static final String FILE = "generation";
+    private static final Pattern CONTENT = Pattern.compile("(\\S+) ([0-9]{1,18})\\s*");
+
+    /** Returns whether a volume's data is in this node's own volume directory. */
+    public static boolean appliesTo(Volume volume) {
+        return volume.getDriver().equals(Volumes.LOCAL) && !volume.containsOptions("device");
+    }
+
+    /** Returns the mark of a volume, or null if it has none. */
+    public static @Nullable VolumeGeneration of(Volume volume) throws IOException {
+        if (!appliesTo(volume)) {
+            return null;
+        }
+        Matcher content;
+        try {
+            content = CONTENT.matcher(Files.readString(file(volume), StandardCharsets.ISO_8859_1));
+        } catch (NoSuchFileException e) {
+            return null;
+        }
+        if (!content.matches()) {
+            throw new IOException(file(volume) + " is corrupt; delete it if this node has the volume's current data");
+        }
+        return new VolumeGeneration(content.group(1), Long.parseLong(content.group(2)));
+    }
+
+    /** Marks a volume durably. */
+    public void mark(Volume volume) throws IOException {
+        AtomicFiles.write(file(volume), (uid + " " + number + "\n").getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    /** Returns whether a volume has a mark, readable or not. */
+    public static boolean isMarked(Volume volume) {
+        return appliesTo(volume) && Files.exists(file(volume));
+    }
+
+    private static Path file(Volume volume) {
+        return Path.of(volume.getMountpoint()).resolveSibling(FILE);
+    }
+}

@@ -1,0 +1,110 @@
+package io.skep.api.volume;
+
+import io.skep.api.backend.EngineProvider;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.common.EngineException;
+import io.skep.control.model.ProtoTimes;
+import io.skep.engine.Engine;
+import io.skep.engine.container.Container;
+import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.record.Volume;
+import io.skep.engine.volume.VolumeGeneration;
+import io.skep.engine.volume.Volumes;
+import io.skep.wire.LocalVolume;
+import io.skep.wire.LocalVolumes;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Lets managers list and remove this node's volumes. Only node calls reach it; {@link NodeVolumes} is its client. */
+public final class LocalVolumeEndpoints {
+    static final String PATH = "/skep/local-volumes";
+
+    private static final String TASK_LABEL = "com.docker.swarm.task.id";
+
+    private final EngineProvider engineProvider;
+
+    public LocalVolumeEndpoints(EngineProvider engineProvider) {
+        this.engineProvider = engineProvider;
+    }
+
+    public void addTo(Router router) {
+        router.add("POST", PATH, this::list);
+        router.add("DELETE", PATH + "/{name}", this::remove);
+    }
+
+    /** The body has one name per line, or is empty for all volumes. */
+    private Reply list(Call call) {
+        Set<String> names = Set.copyOf(call.body().toStringUtf8().lines().toList());
+        Engine engine = engineProvider.engineOrNull();
+        LocalVolumes.Builder found = LocalVolumes.newBuilder();
+        if (engine != null) {
+            for (Volume volume : engine.volumes().all()) {
+                if (names.isEmpty() || names.contains(volume.getName())) {
+                    found.addVolumes(describe(engine.volumes(), volume, call.flag("size")));
+                }
+            }
+        }
+        return new Reply.Buffered(200, "application/x-protobuf", found.build().toByteString(), Map.of());
+    }
+
+    private static LocalVolume describe(Volumes volumes, Volume volume, boolean withSize) {
+        LocalVolume.Builder described = LocalVolume.newBuilder()
+                .setName(volume.getName())
+                .setExternal(!VolumeGeneration.appliesTo(volume))
+                .putAllLabels(volume.getLabelsMap());
+        if (!described.getExternal()) {
+            described.setCreatedAt(ProtoTimes.timestamp(Instant.parse(volume.getCreatedAt())));
+            long size = withSize ? size(volumes, volume) : -1;
+            if (size >= 0) {
+                described.setSizeBytes(size);
+            }
+        }
+        return described.build();
+    }
+
+    private static long size(Volumes volumes, Volume volume) {
+        try {
+            return volumes.usage(volume.getName()).getSize();
+        } catch (EngineException e) {
+            // Removed since it was listed.
+            return -1;
+        }
+    }
+
+    /** Also removes the stopped task containers that use the volume, which the task history would keep. */
+    private Reply remove(Call call) throws InterruptedException {
+        String name = call.path("name");
+        Engine engine = engineProvider.engine();
+        List<Container> users = engine.containers().all().stream()
+                .filter(container -> container.record().getMountsList().stream()
+                        .anyMatch(mount -> mount.getType().equals("volume")
+                                && mount.getName().equals(name)))
+                .toList();
+        for (Container container : users) {
+            if (!isStoppedTask(container.record())) {
+                throw new ApiException(
+                        409,
+                        "it is in use by container "
+                                + container.record().getName().replaceFirst("^/", ""));
+            }
+        }
+        for (Container container : users) {
+            engine.containers().ensureRemoved(container);
+        }
+        engine.volumes().remove(name, true);
+        return Reply.empty(204);
+    }
+
+    private static boolean isStoppedTask(ContainerRecord container) {
+        return container.getConfig().containsLabels(TASK_LABEL)
+                && switch (container.getState().getStatus()) {
+                    case RUNNING, PAUSED, RESTARTING -> false;
+                    case CREATED, REMOVING, EXITED, DEAD, UNRECOGNIZED -> true;
+                };
+    }
+}

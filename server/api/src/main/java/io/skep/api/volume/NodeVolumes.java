@@ -1,0 +1,197 @@
+package io.skep.api.volume;
+
+import com.google.protobuf.ByteString;
+import io.skep.common.JsonTree;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.manager.ClusterAccess;
+import io.skep.manager.relay.NodeCallStream;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.LocalVolume;
+import io.skep.wire.LocalVolumes;
+import io.skep.wire.Node;
+import io.skep.wire.NodeAnswer;
+import io.skep.wire.NodeRequest;
+import io.skep.wire.NodeStatus;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Lists and removes the volumes of other nodes, through their {@link LocalVolumeEndpoints}. */
+final class NodeVolumes {
+    private static final Duration LIST_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration SIZE_TIMEOUT = Duration.ofSeconds(30);
+    private static final int CONCURRENT_CALLS_MAX = 32;
+    private static final int RESPONSE_BYTES_MAX = 16 << 20;
+
+    private final ClusterAccess cluster;
+
+    NodeVolumes(ClusterAccess cluster) {
+        this.cluster = cluster;
+    }
+
+    /**
+     * The volumes of one node.
+     *
+     * @param volumes by name
+     * @param error why the node's volumes are unknown, as a sentence about the node, or null
+     */
+    record Inventory(
+            Node node,
+            Map<String, LocalVolume> volumes,
+            @Nullable String error) {
+        /** Returns whether the node responded and does not have a volume. */
+        boolean lacks(String name) {
+            return error == null && !volumes.containsKey(name);
+        }
+    }
+
+    /** Returns why a node cannot be asked, or null. */
+    static @Nullable String unreachable(Node node) {
+        String name = "node " + DisplayFormat.name(node);
+        if (!NodeCapabilities.isSkep(node)) {
+            return name + " runs Docker Engine, whose volumes managers cannot reach";
+        }
+        if (NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES) {
+            return name + " runs an older Skep version, whose volumes managers cannot reach";
+        }
+        return node.getStatus().getState() == NodeStatus.State.DOWN ? name + " is down" : null;
+    }
+
+    /**
+     * Asks nodes for their volumes in parallel, and returns the result by node ID, in the order of their names.
+     *
+     * @param names the volumes to list, or none for all
+     */
+    Map<String, Inventory> list(Collection<Node> nodes, Collection<String> names) throws InterruptedException {
+        return list(nodes, names, "", LIST_TIMEOUT);
+    }
+
+    /** Like {@link #list}, with the sizes from the nodes that measure them in time. */
+    Map<String, Inventory> measure(Collection<Node> nodes, Collection<String> names) throws InterruptedException {
+        Map<String, Inventory> inventories = list(nodes, names);
+        List<Node> withVolumes = inventories.values().stream()
+                .filter(inventory -> !inventory.volumes().isEmpty())
+                .map(Inventory::node)
+                .toList();
+        list(withVolumes, names, "?size=1", SIZE_TIMEOUT).forEach((nodeId, measured) -> {
+            if (measured.error() == null) {
+                inventories.put(nodeId, measured);
+            }
+        });
+        return inventories;
+    }
+
+    private Map<String, Inventory> list(
+            Collection<Node> nodes, Collection<String> names, String query, Duration timeout)
+            throws InterruptedException {
+        ByteString body = ByteString.copyFromUtf8(String.join("\n", names));
+        List<Node> sorted = nodes.stream()
+                .sorted(Comparator.comparing((Node node) -> DisplayFormat.name(node)))
+                .toList();
+        List<Callable<Inventory>> calls = sorted.stream()
+                .<Callable<Inventory>>map(node -> () -> list(node, query, body))
+                .toList();
+        ExecutorService threads = Executors.newFixedThreadPool(
+                CONCURRENT_CALLS_MAX, Thread.ofVirtual().factory());
+        try {
+            List<Future<Inventory>> results = threads.invokeAll(calls, timeout.toMillis(), TimeUnit.MILLISECONDS);
+            Map<String, Inventory> inventories = new LinkedHashMap<>();
+            for (int i = 0; i < sorted.size(); i++) {
+                Node node = sorted.get(i);
+                inventories.put(
+                        node.getId(),
+                        results.get(i).state() == Future.State.SUCCESS
+                                ? results.get(i).resultNow()
+                                : new Inventory(
+                                        node, Map.of(), "node " + DisplayFormat.name(node) + " is not responding"));
+            }
+            return inventories;
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private Inventory list(Node node, String query, ByteString body) throws IOException, InterruptedException {
+        String unreachable = unreachable(node);
+        if (unreachable != null) {
+            return new Inventory(node, Map.of(), unreachable);
+        }
+        Map<String, LocalVolume> volumes = new LinkedHashMap<>();
+        LocalVolumes.parseFrom(call(node, "POST", LocalVolumeEndpoints.PATH + query, body))
+                .getVolumesList()
+                .forEach(volume -> volumes.put(volume.getName(), volume));
+        return new Inventory(node, volumes, null);
+    }
+
+    /** Deletes a volume and its data from a node. It is no error if the node has none. */
+    void remove(Node node, String name) throws IOException, InterruptedException {
+        String path = LocalVolumeEndpoints.PATH + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
+        var _ = call(node, "DELETE", path, ByteString.EMPTY);
+    }
+
+    private ByteString call(Node node, String method, String uri, ByteString body)
+            throws IOException, InterruptedException {
+        NodeCallStream<NodeRequest, NodeAnswer> call;
+        try {
+            call = new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
+                    .setNodeId(node.getId())
+                    .setMethod(method)
+                    .setUri(uri)
+                    .build()));
+        } catch (CommandException e) {
+            throw new IOException(e.text(), e);
+        }
+        try {
+            for (int from = 0; from < body.size(); from += NodeCallStream.CHUNK_BYTES_MAX) {
+                int to = Math.min(body.size(), from + NodeCallStream.CHUNK_BYTES_MAX);
+                call.write(NodeRequest.newBuilder()
+                        .setData(body.substring(from, to))
+                        .build());
+            }
+            call.write(NodeRequest.newBuilder().setEnd(true).build());
+            return response(call);
+        } finally {
+            call.cancel();
+        }
+    }
+
+    private static ByteString response(NodeCallStream<NodeRequest, NodeAnswer> call)
+            throws IOException, InterruptedException {
+        ByteString body = ByteString.EMPTY;
+        int status = 0;
+        NodeAnswer answer;
+        do {
+            answer = call.read();
+            if (answer == null) {
+                throw new IOException("lost the connection to the node");
+            }
+            status = Math.max(status, answer.getStatus());
+            body = body.concat(answer.getData());
+            if (body.size() > RESPONSE_BYTES_MAX) {
+                throw new IOException("the node's response exceeds " + DisplayFormat.bytes(RESPONSE_BYTES_MAX));
+            }
+        } while (!answer.getEnd());
+        if (status >= 300) {
+            throw new IOException(
+                    JsonTree.read(body.toByteArray()) instanceof Map<?, ?> error
+                                    && error.get("message") instanceof String message
+                            ? message
+                            : "the node responded with status " + status);
+        }
+        return body;
+    }
+}

@@ -1,0 +1,149 @@
+package io.skep.api.volume;
+
+import io.skep.api.http.JsonOut;
+import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.engine.volume.Volumes;
+import io.skep.store.ClusterState;
+import io.skep.wire.LocalVolume;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.VolumeRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Joins the volume records with what the nodes have, and writes the result as JSON. */
+final class VolumeListing {
+    private final ClusterState state;
+    private final Map<String, Inventory> inventories;
+    private final Map<String, Set<String>> services;
+
+    VolumeListing(ClusterState state, Map<String, Inventory> inventories) {
+        this.state = state;
+        this.inventories = inventories;
+        this.services = VolumeRecords.serviceNames(state);
+    }
+
+    /** A volume on one node. Its status is listed in docs/guides/volumes.md. */
+    private record Copy(
+            String nodeId,
+            String node,
+            String status,
+            @Nullable LocalVolume local) {}
+
+    /** Returns the names of the records and of the nodes' volumes. */
+    SortedSet<String> names(boolean withAnonymous) {
+        SortedSet<String> names = new TreeSet<>();
+        state.volumes().values().forEach(volume -> names.add(volume.getName()));
+        for (Inventory inventory : inventories.values()) {
+            inventory.volumes().values().stream()
+                    .filter(volume -> withAnonymous || !volume.containsLabels(Volumes.ANONYMOUS))
+                    .forEach(volume -> names.add(volume.getName()));
+        }
+        return names;
+    }
+
+    /** Returns why the volumes of some nodes are unknown. */
+    List<String> gaps() {
+        List<String> gaps = new ArrayList<>();
+        for (Inventory inventory : inventories.values()) {
+            if (inventory.error() != null) {
+                gaps.add(inventory.error());
+            }
+        }
+        return gaps;
+    }
+
+    void write(JsonOut out, String name) {
+        VolumeRecord volume = state.volumes().get(name);
+        out.text("Name", name);
+        out.text("Kind", volume == null ? "local" : volume.getKind().name().toLowerCase(Locale.ROOT));
+        out.texts("Services", services.getOrDefault(name, Set.of()));
+        if (volume != null) {
+            writeRecord(out, volume);
+        }
+        out.array("Copies", copies(name, volume), (item, copy) -> {
+            item.text("Node", copy.node());
+            item.text("NodeID", copy.nodeId());
+            item.text("Status", copy.status());
+            LocalVolume local = copy.local();
+            if (local != null && local.hasSizeBytes()) {
+                item.number("Size", local.getSizeBytes());
+            }
+        });
+    }
+
+    private void writeRecord(JsonOut out, VolumeRecord volume) {
+        out.text("Node", VolumeRecords.ownerName(state, volume));
+        out.text("NodeID", volume.getNodeId());
+        out.number("Generation", volume.getGeneration());
+        out.flag("Ambiguous", volume.getAmbiguous());
+        out.time("CreatedAt", volume.getMeta().getCreatedAt());
+        out.map("Labels", volume.getLabelsMap());
+        if (volume.hasHold()) {
+            out.object("Hold", hold -> {
+                hold.text("Reason", volume.getHold().getReason());
+                hold.time("Since", volume.getHold().getSince());
+            });
+        }
+        if (volume.hasLastBackup()) {
+            out.object("LastBackup", backup -> {
+                backup.time("Time", volume.getLastBackup().getAt());
+                backup.text("Snapshot", volume.getLastBackup().getSnapshot());
+            });
+        }
+    }
+
+    private List<Copy> copies(String name, @Nullable VolumeRecord volume) {
+        List<Copy> copies = new ArrayList<>();
+        if (volume != null) {
+            if (!volume.getNodeId().isEmpty()) {
+                copies.add(copy(name, volume.getNodeId(), VolumeRecords.ownerName(state, volume), ownerStatus(volume)));
+            }
+            volume.getStaleCopiesList()
+                    .forEach(stale -> copies.add(copy(
+                            name,
+                            stale.getNodeId(),
+                            VolumeRecords.nodeName(state, stale.getNodeId()),
+                            volume.getAmbiguous() ? "ambiguous" : "stale")));
+        }
+        inventories.forEach((nodeId, inventory) -> {
+            if (inventory.volumes().containsKey(name)
+                    && copies.stream().noneMatch(copy -> copy.nodeId().equals(nodeId))) {
+                copies.add(copy(name, nodeId, DisplayFormat.name(inventory.node()), "unpinned"));
+            }
+        });
+        return copies;
+    }
+
+    private Copy copy(String name, String nodeId, String node, String status) {
+        Inventory inventory = inventories.get(nodeId);
+        return new Copy(
+                nodeId,
+                node,
+                status,
+                inventory == null ? null : inventory.volumes().get(name));
+    }
+
+    private String ownerStatus(VolumeRecord volume) {
+        Inventory inventory = inventories.get(volume.getNodeId());
+        if (inventory == null || inventory.node().getStatus().getState() == NodeStatus.State.DOWN) {
+            return "unavailable";
+        }
+        if (volume.getKind() == VolumeRecord.Kind.PINNED
+                && volume.getData() != VolumeRecord.Data.NEW
+                && inventory.lacks(volume.getName())) {
+            return "missing";
+        }
+        if (volume.hasHold()) {
+            return "held";
+        }
+        return volume.getAmbiguous() ? "ambiguous" : "current";
+    }
+}

@@ -1,0 +1,155 @@
+package io.skep.api.volume;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.ApiException;
+import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeRecord;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * One request to delete a volume, or its copy on one node.
+ *
+ * <p>The data is deleted before its record, so an interrupted removal leaves no copy that the cluster has forgotten.
+ */
+final class VolumeRemoval {
+    private final ClusterProvider clusterProvider;
+    private final NodeVolumes nodes;
+    private final ClusterState state;
+    private final String name;
+    private final boolean force;
+    private final List<String> warnings = new ArrayList<>();
+
+    /**
+     * Prepares a removal.
+     *
+     * @param force whether to forget the copies on nodes that cannot be reached
+     */
+    VolumeRemoval(ClusterProvider clusterProvider, ClusterState state, String name, boolean force) {
+        this.clusterProvider = clusterProvider;
+        this.nodes = new NodeVolumes(clusterProvider.cluster());
+        this.state = state;
+        this.name = name;
+        this.force = force;
+    }
+
+    /** Returns which copies were forgotten without being deleted. */
+    List<String> warnings() {
+        return List.copyOf(warnings);
+    }
+
+    /** Deletes all copies of a pinned volume, or the only copy of another. */
+    void removeAll() throws InterruptedException {
+        VolumeRecords.requireUnused(state, name);
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume == null) {
+            delete(onlyHolder());
+            return;
+        }
+        VolumeRecords.requireNotHeld(volume);
+        List<Node> holders = Stream.concat(
+                        volume.getStaleCopiesList().stream().map(copy -> copy.getNodeId()),
+                        Stream.of(volume.getNodeId()))
+                .map(state.nodes()::get)
+                .filter(Objects::nonNull)
+                .toList();
+        holders.forEach(this::requireDeletable);
+        for (Node holder : holders) {
+            delete(holder);
+        }
+        execute(UpdateVolume.newBuilder().setRemove(UpdateVolume.Remove.getDefaultInstance()));
+    }
+
+    /** Deletes a copy that is not the owner's. */
+    void removeFrom(Node node) throws InterruptedException {
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume != null) {
+            VolumeRecords.requireNotHeld(volume);
+            if (volume.getNodeId().equals(node.getId())) {
+                throw new ApiException(
+                        409,
+                        "node " + DisplayFormat.name(node) + " has the current data of volume " + name
+                                + "; remove the whole volume without --node, or release it first");
+            }
+        }
+        if (volume != null && VolumeRecords.hasStaleCopy(volume, node.getId())) {
+            delete(node);
+            execute(UpdateVolume.newBuilder()
+                    .setRemoveCopy(UpdateVolume.RemoveCopy.newBuilder().setNodeId(node.getId())));
+        } else if (nodes.list(List.of(node), List.of(name)).values().stream().allMatch(each -> each.lacks(name))) {
+            throw new ApiException(404, "node " + DisplayFormat.name(node) + " has no volume " + name);
+        } else {
+            delete(node);
+        }
+    }
+
+    private Node onlyHolder() throws InterruptedException {
+        List<Node> holders = nodes.list(state.nodes().values(), List.of(name)).values().stream()
+                .filter(inventory -> inventory.volumes().containsKey(name))
+                .map(Inventory::node)
+                .toList();
+        if (holders.isEmpty()) {
+            throw ClusterVolumeEndpoints.notFound(name);
+        }
+        if (holders.size() > 1) {
+            throw new ApiException(
+                    409,
+                    "volume " + name + " is not pinned and exists on several nodes ("
+                            + String.join(
+                                    ", ",
+                                    holders.stream().map(DisplayFormat::name).toList())
+                            + "); name one with --node");
+        }
+        return holders.getFirst();
+    }
+
+    private void requireDeletable(Node node) {
+        String unreachable = NodeVolumes.unreachable(node);
+        if (unreachable != null && !force) {
+            throw new ApiException(
+                    409,
+                    "cannot delete volume " + name + ": " + unreachable + "; run \"docker volume rm " + name
+                            + "\" on that node or wait for it, or use --force to forget its copy");
+        }
+        boolean mounted = state.tasksOfNode(node.getId()).stream()
+                .anyMatch(task -> !TaskStates.isStopped(state, task)
+                        && NamedMount.of(task).stream()
+                                .anyMatch(mount -> mount.name().equals(name)));
+        if (mounted) {
+            throw new ApiException(
+                    409,
+                    "volume " + name + " is still in use by a task on node " + DisplayFormat.name(node)
+                            + "; try again when it has stopped");
+        }
+    }
+
+    private void delete(Node node) throws InterruptedException {
+        requireDeletable(node);
+        String unreachable = NodeVolumes.unreachable(node);
+        if (unreachable != null) {
+            warnings.add("volume " + name + " was not deleted there: " + unreachable);
+            return;
+        }
+        try {
+            nodes.remove(node, name);
+        } catch (IOException e) {
+            throw new ApiException(
+                    409,
+                    "failed to delete volume " + name + " on node " + DisplayFormat.name(node) + ": " + e.getMessage());
+        }
+    }
+
+    private void execute(UpdateVolume.Builder change) {
+        clusterProvider.execute(command -> command.setUpdateVolume(change.setName(name)));
+    }
+}

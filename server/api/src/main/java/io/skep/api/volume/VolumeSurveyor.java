@@ -1,0 +1,122 @@
+package io.skep.api.volume;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
+import io.skep.wire.Command;
+import io.skep.wire.LocalVolume;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.VolumeSettings;
+import io.skep.wire.VolumeSurvey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Asks all nodes whether they have the volumes that a command is about to pin, so that the leader adopts existing data
+ * instead of starting a task on an empty volume. A command that pins nothing new costs no request.
+ */
+public final class VolumeSurveyor {
+    /** The slots of a service whose volumes are looked for before they have a task. */
+    private static final int SLOTS_MAX = 1000;
+
+    private final ClusterProvider clusterProvider;
+
+    /**
+     * Creates a surveyor.
+     *
+     * @param clusterProvider provides the unfiltered cluster, because data may be on a node that the caller cannot see
+     */
+    public VolumeSurveyor(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
+    }
+
+    /**
+     * A survey for a command.
+     *
+     * @param gaps why some nodes are not in it
+     */
+    public record Result(VolumeSurvey survey, List<String> gaps) {
+        static final Result NONE = new Result(VolumeSurvey.getDefaultInstance(), List.of());
+
+        /** Attaches the survey to a command, unless it is empty. */
+        public Command.Builder addTo(Command.Builder command) {
+            return survey.getNodeIdsCount() == 0 ? command : command.setVolumeSurvey(survey);
+        }
+    }
+
+    /** Surveys the volumes that a service's new spec pins. */
+    public Result forService(String serviceId, ServiceSpec spec) throws InterruptedException {
+        Service service = Service.newBuilder().setId(serviceId).setSpec(spec).build();
+        if (NamedMount.of(service, 1).isEmpty()) {
+            return Result.NONE;
+        }
+        ClusterAccess cluster = clusterProvider.cluster();
+        ClusterState state = cluster.read();
+        boolean byPolicy = VolumeRecords.settings(state).getPolicy() == VolumeSettings.Policy.PINNED;
+        return survey(cluster, state, newNames(state, service, byPolicy));
+    }
+
+    /** Surveys the volumes that the policy {@code pinned} pins. */
+    Result forPolicy() throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        ClusterState state = cluster.read();
+        Set<String> names = new TreeSet<>();
+        state.services().values().forEach(service -> names.addAll(newNames(state, service, true)));
+        return survey(cluster, state, names);
+    }
+
+    private static Set<String> newNames(ClusterState state, Service service, boolean byPolicy) {
+        ServiceSpec spec = service.getSpec();
+        List<NamedMount> mounts = new ArrayList<>(VolumeRecords.mounts(state, service));
+        long slots = Math.max(
+                spec.getReplicated().getReplicas(), spec.getReplicatedJob().getTotalCompletions());
+        if (!TaskStates.isGlobal(service) && NamedMount.of(service, 1).stream().anyMatch(NamedMount::perSlot)) {
+            Stream.iterate(1, slot -> slot <= Math.clamp(slots, 1, SLOTS_MAX), slot -> slot + 1)
+                    .forEach(slot -> mounts.addAll(NamedMount.of(service, slot)));
+        }
+        Set<String> names = new TreeSet<>();
+        for (NamedMount mount : mounts) {
+            if (state.volumes().get(mount.name()) == null
+                    && (NamedMount.asksForRecord(mount.mount()) || (byPolicy && mount.followsPolicy(spec)))) {
+                names.add(mount.name());
+            }
+        }
+        return names;
+    }
+
+    private static Result survey(ClusterAccess cluster, ClusterState state, Set<String> names)
+            throws InterruptedException {
+        if (names.isEmpty()) {
+            return Result.NONE;
+        }
+        VolumeSurvey.Builder survey = VolumeSurvey.newBuilder();
+        List<String> gaps = new ArrayList<>();
+        for (Inventory inventory :
+                new NodeVolumes(cluster).list(state.nodes().values(), names).values()) {
+            String error = inventory.error();
+            if (error != null) {
+                gaps.add(error);
+                continue;
+            }
+            survey.addNodeIds(inventory.node().getId());
+            for (LocalVolume volume : inventory.volumes().values()) {
+                survey.addCopies(VolumeSurvey.Copy.newBuilder()
+                        .setName(volume.getName())
+                        .setNodeId(inventory.node().getId())
+                        .setCreatedAt(volume.getCreatedAt())
+                        .setExempt(volume.getExternal()
+                                || volume.getLabelsOrDefault(NamedMount.LABEL, "")
+                                        .equals(NamedMount.EPHEMERAL)));
+            }
+        }
+        return new Result(survey.build(), gaps);
+    }
+}

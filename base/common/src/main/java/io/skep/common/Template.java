@@ -35,10 +35,42 @@ import org.jspecify.annotations.Nullable;
 public final class Template {
     static final int DEPTH_MAX = 100;
     private static final int STEPS_MAX = 1_000_000;
-    private static final int LENGTH_MAX = 16 << 20;
+    static final int LENGTH_MAX = 16 << 20;
 
     /** A template function. Takes the arguments and returns a string, number, boolean or map. */
     public interface TemplateFunction extends Function<List<Object>, Object> {}
+
+    /**
+     * An allowance of work that several expansions share, for callers that must not be held up. One unit is a step, or
+     * {@value #CHARACTERS_PER_UNIT} characters that a function or an action produces. Not thread-safe.
+     */
+    public static final class Budget {
+        private static final int CHARACTERS_PER_UNIT = 16;
+
+        private final EngineException.Kind whenSpent;
+        private long units;
+
+        public Budget(long units) {
+            this(units, EngineException.Kind.UNAVAILABLE);
+        }
+
+        private Budget(long units, EngineException.Kind whenSpent) {
+            this.units = units;
+            this.whenSpent = whenSpent;
+        }
+
+        /** Returns the limit of any one template. It also ends loops whose bodies have no steps. */
+        static Budget standard() {
+            return new Budget(20L * STEPS_MAX, EngineException.Kind.INVALID);
+        }
+
+        private void spend(long steps, long characters) {
+            units -= steps + characters / CHARACTERS_PER_UNIT;
+            if (units < 0) {
+                throw new EngineException(whenSpent, "template: exceeded the execution step or output size limit");
+            }
+        }
+    }
 
     /** The way a block finished: normally, by break or by continue. */
     private enum Flow {
@@ -68,10 +100,12 @@ public final class Template {
     private final Map<String, Object> data;
     private final Map<String, TemplateFunction> more;
     private final StringBuilder into = new StringBuilder();
+    private final Budget budget;
     private int steps;
     private int depth;
 
-    private Template(TemplateTree tree, Map<String, Object> data, Map<String, TemplateFunction> more) {
+    private Template(TemplateTree tree, Map<String, Object> data, Map<String, TemplateFunction> more, Budget budget) {
+        this.budget = budget;
         this.tree = tree;
         this.data = data;
         this.more = more;
@@ -85,10 +119,15 @@ public final class Template {
      * @throws EngineException INVALID when the text is no such template, with what is wrong with it
      */
     public static String expand(String source, Map<String, Object> data, Map<String, TemplateFunction> more) {
+        return expand(source, data, more, Budget.standard());
+    }
+
+    /** Expands a template within a budget. */
+    static String expand(String source, Map<String, Object> data, Map<String, TemplateFunction> more, Budget budget) {
         if (!source.contains("{{")) {
             return source;
         }
-        Template template = new Template(TemplateParser.parse(source), data, more);
+        Template template = new Template(TemplateParser.parse(source), data, more, budget);
         template.run(template.tree.nodes(), data, new Scope(new HashMap<>(Map.of("$", data)), null));
         return template.into.toString();
     }
@@ -102,6 +141,7 @@ public final class Template {
             if (++steps > STEPS_MAX || into.length() > LENGTH_MAX) {
                 throw invalid("exceeded the execution step or output size limit");
             }
+            budget.spend(1, node instanceof Text text ? text.text().length() : 0);
             end = run(node, dot, scope);
             if (end != Flow.WHOLE) {
                 break;
@@ -120,7 +160,9 @@ public final class Template {
                     throw invalid("unexpected <.>: name a field, such as .Node.Hostname");
                 }
                 if (action.value().variables().isEmpty()) {
-                    into.append(TemplateFunctions.toText(value));
+                    String text = TemplateFunctions.toText(value);
+                    budget.spend(0, text.length());
+                    into.append(text);
                 }
             }
             case Conditional choice -> {
@@ -172,12 +214,16 @@ public final class Template {
     }
 
     /** Returns what a range goes through: the values of a map in the order of their keys, or so many numbers. */
-    private static Map<Object, Object> items(Object value) {
+    private Map<Object, Object> items(Object value) {
         Map<Object, Object> items = new LinkedHashMap<>();
         switch (value) {
-            case Map<?, ?> map -> new TreeMap<>(map).forEach(items::put);
+            case Map<?, ?> map -> {
+                budget.spend(map.size(), 0);
+                new TreeMap<>(map).forEach(items::put);
+            }
             case Long count
             when count <= STEPS_MAX -> {
+                budget.spend(Math.max(0, count), 0);
                 for (long i = 0; i < count; i++) {
                     items.put(i, i);
                 }
@@ -237,10 +283,20 @@ public final class Template {
         if (arguments.isEmpty()) {
             throw invalid("wrong number of args for " + name + ": want at least 1 got 0");
         }
-        return call == null ? arguments.getLast() : call.apply(arguments);
+        if (call == null) {
+            return arguments.getLast();
+        }
+        // Before the call, because its result could exhaust the heap.
+        long length = TemplateFunctions.estimateLength(name, arguments);
+        if (length > LENGTH_MAX) {
+            throw invalid("exceeded the execution step or output size limit");
+        }
+        budget.spend(0, length);
+        return call.apply(arguments);
     }
 
     private Object evaluate(Operand operand, Object dot, Scope scope) {
+        budget.spend(1, 0);
         return switch (operand) {
             case Operand.Literal literal -> literal.value();
             case Operand.Field field -> field(valueOf(field.variable(), dot, scope), field.names());

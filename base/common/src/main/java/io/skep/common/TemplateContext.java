@@ -32,11 +32,17 @@ public record TemplateContext(
      *     cannot, INVALID when none could
      */
     public String expand(String what, String text, Map<String, Template.TemplateFunction> calls) {
+        return expand(what, text, calls, Template.Budget.standard());
+    }
+
+    /** Expands a text within a budget, and fails with UNAVAILABLE when that is spent. */
+    public String expand(
+            String what, String text, Map<String, Template.TemplateFunction> calls, Template.Budget budget) {
         if (!text.contains("{{")) {
             return text;
         }
         try {
-            return Template.expand(text, data(), calls);
+            return Template.expand(text, data(), calls, budget);
         } catch (EngineException e) {
             throw new EngineException(e.kind(), "expanding " + what + " failed: " + e.text());
         }

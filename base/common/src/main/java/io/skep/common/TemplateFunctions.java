@@ -38,6 +38,40 @@ final class TemplateFunctions {
         return Map.copyOf(calls);
     }
 
+    /** Returns the length of the text that a function reads and writes, to within a small factor. */
+    static long estimateLength(String function, List<Object> arguments) {
+        long length = 0;
+        for (Object argument : arguments) {
+            length += argument instanceof String text
+                    ? text.length()
+                    : String.valueOf(argument).length();
+            if (length > Template.LENGTH_MAX) {
+                return length;
+            }
+        }
+        if (function.equals("join")) {
+            length += (long) toText(arguments.getFirst()).length() * arguments.size();
+        } else if (function.equals("printf")) {
+            length += DIRECTIVE
+                    .matcher(toText(arguments.getFirst()))
+                    .results()
+                    .mapToLong(directive -> width(directive.group(1)))
+                    .sum();
+        }
+        return length;
+    }
+
+    /** Returns the field width in the flags of a printf directive, such as 8 for {@code -8.2}. */
+    private static long width(String flags) {
+        long width = 0;
+        for (int i = 0; i < flags.length() && flags.charAt(i) != '.'; i++) {
+            if (flags.charAt(i) != '-') {
+                width = Math.min(Integer.MAX_VALUE, width * 10 + flags.charAt(i) - '0');
+            }
+        }
+        return width;
+    }
+
     private static Object printLine(List<Object> arguments) {
         return String.join(
                         " ", arguments.stream().map(TemplateFunctions::toText).toList()) + "\n";

@@ -103,6 +103,10 @@ final class TemplateTest {
         String many = "{{range 100000}}";
         assertThatThrownBy(() -> expand(many + many + "x{{end}}{{end}}"))
                 .hasMessageContaining("execution step or output size limit");
+        assertThatThrownBy(() -> expand(many + many + "{{end}}{{end}}"))
+                .hasMessageContaining("execution step or output size limit");
+        assertThatThrownBy(() -> expand("{{$x := `ab`}}{{range 100}}{{$x = print $x $x}}{{end}}"))
+                .hasMessageContaining("execution step or output size limit");
     }
 
     @Test

@@ -53,6 +53,27 @@ class ServiceTemplateValidatorTest {
                 "function \"bad\" not defined");
     }
 
+    /** The error at the end of each template is reached only if all the work before it is done. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{{range 999999}}{{range 999999}}{{end}}{{end}}",
+                "{{$x := `ab`}}{{range 100}}{{$x = print $x $x}}{{end}}",
+                "{{printf `%9000000s` `a`}}"
+            })
+    void expensiveTemplatesAreOnlyParsed(String expensive) {
+        assertThatCode(() -> ServiceTemplateValidator.check(
+                        spec(ContainerSpec.newBuilder().addEnv("A=" + expensive + "{{.Bad}}"))))
+                .doesNotThrowAnyException();
+        assertRefused(
+                ContainerSpec.newBuilder().addEnv("A=" + expensive).addEnv("B={{.Node"), "env", "unclosed action");
+    }
+
+    @Test
+    void rejectsAResultThatWouldExhaustTheHeap() {
+        assertRefused(ContainerSpec.newBuilder().addEnv("A={{printf `%2000000000s` `a`}}"), "env", "size limit");
+    }
+
     private static void assertRefused(ContainerSpec.Builder container, String what, String reason) {
         assertThatThrownBy(() -> ServiceTemplateValidator.check(spec(container)))
                 .isInstanceOfSatisfying(

@@ -3,6 +3,7 @@ package io.skep.control;
 import io.skep.control.allocator.Allocator;
 import io.skep.control.cluster.NetworkKeyRotator;
 import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.cluster.RegistryExpiry;
 import io.skep.control.cluster.RootCaRotator;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.model.CommandException;
@@ -109,6 +110,8 @@ public final class ControlLoop {
         all.addAll(taskLoops(state, now, ids, pinner));
         all.add(new NetworkKeyRotator(now, ids));
         all.add(new RootCaRotator(ids));
+        // After the task loops, so that it sees the images of the tasks that this step creates.
+        all.add(new RegistryExpiry(now));
         this.loops = List.copyOf(all);
     }
 

@@ -1,23 +1,17 @@
 package io.skep.registry;
 
 import io.skep.control.access.RegistryNames;
-import io.skep.control.cluster.RegistryExpiry;
 import io.skep.control.model.CommandException;
 import io.skep.image.RegistryStore;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.ObjectTable;
-import io.skep.wire.Command;
 import io.skep.wire.RegistryImage;
-import io.skep.wire.RegistryImageIds;
-import io.skep.wire.UpdateRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,14 +30,11 @@ public final class RegistryReplicator {
 
     private static final Duration RETRY = Duration.ofSeconds(20);
 
-    private static final Duration EXPIRY_INTERVAL = Duration.ofHours(1);
-
     private final Supplier<RegistryStore> storage;
     private final RegistryPeers peers;
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile @Nullable ObjectTable<RegistryImage> done;
     private volatile Instant retryAt = Instant.EPOCH;
-    private volatile Instant cleaned = Instant.now();
 
     public RegistryReplicator(Supplier<RegistryStore> storage, RegistryPeers peers) {
         this.storage = storage;
@@ -54,11 +45,6 @@ public final class RegistryReplicator {
     public void reconcile(@Nullable ClusterAccess cluster) {
         if (cluster == null) {
             return;
-        }
-        if (Instant.now().isAfter(cleaned.plus(EXPIRY_INTERVAL))
-                && !cluster.localState().registryImages().values().isEmpty()) {
-            cleaned = Instant.now();
-            Thread.ofVirtual().name("registry-expiry").start(() -> removeExpired(cluster));
         }
         ObjectTable<RegistryImage> images = cluster.localState().registryImages();
         if (images != done && Instant.now().isAfter(retryAt) && busy.compareAndSet(false, true)) {
@@ -78,23 +64,6 @@ public final class RegistryReplicator {
                     busy.set(false);
                 }
             });
-        }
-    }
-
-    /** Each manager does: who comes second finds nothing to remove. */
-    private static void removeExpired(ClusterAccess cluster) {
-        try {
-            List<String> old = RegistryExpiry.expiredImages(cluster.read(), Instant.now());
-            if (!old.isEmpty()) {
-                var _ = cluster.execute(Command.newBuilder()
-                        .setRequestId(UUID.randomUUID().toString())
-                        .setUpdateRegistry(UpdateRegistry.newBuilder()
-                                .setRemove(RegistryImageIds.newBuilder().addAllIds(old)))
-                        .build());
-                LOG.info("registry: removed expired images: {}", String.join(", ", old));
-            }
-        } catch (CommandException e) {
-            LOG.info("registry: failed to remove expired images, retrying in an hour: {}", e.getMessage());
         }
     }
 

@@ -1,27 +1,71 @@
 package io.skep.control.cluster;
 
 import io.skep.control.access.RegistryNames;
+import io.skep.control.model.Loop;
 import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Selects expired images in the cluster registry: those past their retention period that no service uses or would use
- * after a rollback, and that no retained image refers to.
+ * Removes expired images from the cluster registry once an hour: those past their retention period that no service uses
+ * or would use after a rollback, and that no retained image refers to. The timer restarts with each new leader.
  */
-public final class RegistryExpiry {
-    /** How long a manifest stays that lost its last tag to another: time to go back to it. */
-    static final Duration UNTAGGED_MAX = Duration.ofDays(7);
+public final class RegistryExpiry implements Loop {
+    static final Duration PERIOD = Duration.ofHours(1);
 
-    private RegistryExpiry() {}
+    /** How long a manifest is kept after its last tag has moved to another, so that users can go back to it. */
+    private static final Duration UNTAGGED_MAX = Duration.ofDays(7);
 
-    /** Returns the ids of the images whose time is over. */
-    public static List<String> expiredImages(ClusterState state, Instant now) {
+    private static final Logger LOG = LoggerFactory.getLogger(RegistryExpiry.class);
+
+    private Instant next;
+    private boolean hasImages;
+
+    public RegistryExpiry(Instant now) {
+        this.next = now.plus(PERIOD);
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {}
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        hasImages = transaction.state().registryImages().size() > 0;
+        if (!hasImages || now.isBefore(next) || transaction.isFull()) {
+            return;
+        }
+        List<String> expired = expiredImages(transaction.state(), now);
+        int removed = 0;
+        while (removed < expired.size() && !transaction.isFull()) {
+            transaction.remove(Kind.REGISTRY_IMAGE, expired.get(removed++));
+        }
+        if (removed > 0) {
+            LOG.info("registry: removed expired images: {}", String.join(", ", expired.subList(0, removed)));
+        }
+        if (removed == expired.size()) {
+            next = now.plus(PERIOD);
+        }
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return hasImages ? next : null;
+    }
+
+    /** Returns the IDs of the expired images, tags first: a partial removal must leave no tag without its manifest. */
+    static List<String> expiredImages(ClusterState state, Instant now) {
         if (state.cluster() == null) {
             return List.of();
         }
@@ -33,11 +77,11 @@ public final class RegistryExpiry {
             boolean young = tagged
                     ? registry.getKeepDays() == 0 || isYounger(image, Duration.ofDays(registry.getKeepDays()), now)
                     : isYounger(image, UNTAGGED_MAX, now);
-            if (young || used.stream().anyMatch(each -> refersTo(each, image))) {
+            if (young || used.contains(image.getId()) || used.contains(image.getDigest())) {
                 staying.add(image.getId());
             }
         }
-        // What stays keeps its manifest, that those it lists, and all that says something of them.
+        // A retained image retains its manifest, the manifests that it lists, and their referrers.
         boolean more = true;
         while (more) {
             more = false;
@@ -57,7 +101,7 @@ public final class RegistryExpiry {
         return state.registryImages().values().stream()
                 .map(RegistryImage::getId)
                 .filter(id -> !staying.contains(id))
-                .sorted()
+                .sorted(Comparator.comparing(RegistryNames::isDigest).thenComparing(Comparator.naturalOrder()))
                 .toList();
     }
 
@@ -66,27 +110,27 @@ public final class RegistryExpiry {
                 .isAfter(now.minus(age));
     }
 
-    /** Returns the images that services and tasks name. */
+    /** Returns the tags and digests that services and tasks name. */
     private static Set<String> used(ClusterState state) {
         Set<String> used = new HashSet<>();
         state.services().values().forEach(service -> {
-            used.add(service.getSpec().getTask().getContainer().getImage());
-            used.add(service.getPreviousSpec().getTask().getContainer().getImage());
+            addNames(service.getSpec().getTask().getContainer().getImage(), used);
+            addNames(service.getPreviousSpec().getTask().getContainer().getImage(), used);
         });
         state.tasks()
                 .values()
-                .forEach(task -> used.add(task.getSpec().getContainer().getImage()));
+                .forEach(task -> addNames(task.getSpec().getContainer().getImage(), used));
         return used;
     }
 
-    /** Whether a name such as {@code localhost:5000/app:1@sha256:…} is that of an image, by its tag or its digest. */
-    private static boolean refersTo(String name, RegistryImage image) {
-        int slash = name.indexOf('/');
-        int at = name.indexOf('@');
-        if (at >= 0 && name.substring(at + 1).equals(image.getDigest())) {
-            return true;
+    /** Adds {@code app:1} and {@code sha256:…} for a reference such as {@code localhost:5000/app:1@sha256:…}. */
+    private static void addNames(String reference, Set<String> names) {
+        int at = reference.indexOf('@');
+        if (at >= 0) {
+            names.add(reference.substring(at + 1));
         }
-        String rest = name.substring(slash + 1, at < 0 ? name.length() : at);
-        return image.getId().equals(rest.indexOf(':') < 0 ? rest + ":latest" : rest);
+        String named = at < 0 ? reference : reference.substring(0, at);
+        String tag = named.substring(named.indexOf('/') + 1);
+        names.add(tag.indexOf(':') < 0 ? tag + ":latest" : tag);
     }
 }

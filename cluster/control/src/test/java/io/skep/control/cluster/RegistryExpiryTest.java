@@ -2,6 +2,8 @@ package io.skep.control.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.control.ControlFixtures;
+import io.skep.control.ControlLoop;
 import io.skep.control.command.RegistryCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -17,6 +19,7 @@ import io.skep.wire.TaskSpec;
 import io.skep.wire.UpdateRegistry;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RegistryExpiryTest {
@@ -91,6 +94,51 @@ class RegistryExpiryTest {
                 .containsExactly("app@" + digest(1));
         assertThat(RegistryExpiry.expiredImages(state, overwritten.plus(Duration.ofDays(8))))
                 .containsExactly("app@" + digest(1), "app@" + digest(2), "app@" + digest(3), "app@" + digest(4));
+    }
+
+    @Test
+    void theLeaderRemovesExpiredImagesAnHourAfterItsElection() {
+        Instant elected = PUSHED.plus(Duration.ofDays(8));
+        ControlLoop leader = new ControlLoop(state(0), elected, ControlFixtures.ids(1), List::of);
+        Transaction first = new Transaction(state(0), elected);
+
+        Instant wake = leader.step(first, elected, List.of()).nextWake();
+        assertThat(wake).isEqualTo(elected.plus(RegistryExpiry.PERIOD));
+        assertThat(first.state().registryImages().size()).isEqualTo(6);
+
+        Instant later = elected.plus(RegistryExpiry.PERIOD);
+        Transaction second = new Transaction(first.commit(), later);
+        assertThat(leader.step(second, later, List.of()).nextWake()).isEqualTo(later.plus(RegistryExpiry.PERIOD));
+        assertThat(second.state().registryImages().size()).isEqualTo(5);
+        assertThat(second.state().registryImages().get("app@" + digest(1))).isNull();
+    }
+
+    @Test
+    void aRemovalThatExceedsTheStepContinuesAlsoUnderANewLeader() {
+        Instant now = PUSHED.plus(Duration.ofDays(31));
+        RegistryExpiry loop = new RegistryExpiry(PUSHED);
+        Transaction first = new Transaction(state(30), now);
+        first.setChangeBudget(1);
+        loop.act(first, now);
+        ClusterState partial = first.commit();
+        assertThat(partial.registryImages().size()).isEqualTo(5);
+        assertThat(partial.registryImages().get("app:1")).isNull();
+
+        for (RegistryExpiry next : List.of(loop, new RegistryExpiry(now.minus(RegistryExpiry.PERIOD)))) {
+            Transaction second = new Transaction(partial, now);
+            next.act(second, now);
+            assertThat(second.state().registryImages().values())
+                    .extracting(RegistryImage::getId)
+                    .containsExactly("app@" + digest(5));
+        }
+    }
+
+    @Test
+    void anEmptyRegistrySetsNoTimer() {
+        RegistryExpiry loop = new RegistryExpiry(PUSHED);
+        loop.act(new Transaction(ClusterState.empty(), PUSHED), PUSHED);
+
+        assertThat(loop.nextWake()).isNull();
     }
 
     @Test

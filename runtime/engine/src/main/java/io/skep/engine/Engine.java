@@ -28,6 +28,7 @@ import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
 import io.skep.engine.volume.ImageMounts;
 import io.skep.engine.volume.VolumeMounts;
+import io.skep.engine.volume.VolumePlugins;
 import io.skep.engine.volume.Volumes;
 import io.skep.engine.workspace.BuildWorkspace;
 import io.skep.engine.workspace.CacheDirectories;
@@ -112,6 +113,8 @@ public final class Engine implements AutoCloseable {
             Thread.ofVirtual().name("engine-", 0).factory());
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("engine-timer").factory());
+    private final VolumePlugins volumePlugins =
+            new VolumePlugins(VolumePlugins.SOCKETS, VolumePlugins.SPECS, loops, executor);
     private final CacheDirectories cacheDirectories;
     private final AtomicReference<LayerCache> layerCache = new AtomicReference<>();
     private volatile @Nullable Connections connections;
@@ -194,6 +197,7 @@ public final class Engine implements AutoCloseable {
             runtimeVersion = RuntimeVersion.of(usable.paths().getOrDefault(usable.defaultName(), ""));
             awaitContainerd(opened.containerd());
             Components made = assemble(usable, opened);
+            made.volumes().retainMounts(made.containers().supposedToRun()::contains);
             made.containers().recover();
             // After that: a program of a build may still run, and is stopped like any other.
             BuildWorkspace.removeStale(buildDirectory(), buildMounts(), made.containers(), made.store());
@@ -255,7 +259,8 @@ public final class Engine implements AutoCloseable {
         LayerStore layers = new LayerStore(containerd, LayerStore.usableSnapshotter(containerd));
         ContainerRecordStore folder = new ContainerRecordStore(root.resolve("containers"));
         ImageStore store = new ImageStore(containerd, layers, InstantSource.system());
-        Volumes volumes = new Volumes(root.resolve("volumes"), InstantSource.system(), events::publish);
+        Volumes volumes =
+                new Volumes(root.resolve("volumes"), volumePlugins, executor, InstantSource.system(), events::publish);
         Networks networks = new Networks(
                 root.resolve("networks"),
                 settings.execRoot(),
@@ -405,6 +410,11 @@ public final class Engine implements AutoCloseable {
     /** Returns the volumes; waits for the engine to start. */
     public Volumes volumes() {
         return started().volumes();
+    }
+
+    /** Returns the names of the volume drivers. Waits neither for the engine nor for a plugin. */
+    public List<String> volumeDrivers() {
+        return volumePlugins.driverNames();
     }
 
     /** Returns the networks of this host; waits for the engine to start. */

@@ -48,6 +48,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final ContainerAttachments attachments;
     private final NodeNetworkConfigurer networkConfigurer;
     private final TaskImages images;
+    private final Supplier<List<String>> volumeDrivers;
     private final Consumer<ImagePeers> peers;
     private final Supplier<TaskNode> node;
     private final TaskFiles files;
@@ -74,6 +75,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 engine::networks,
                 engine.events(),
                 pull(engine),
+                engine::volumeDrivers,
                 engine::setImagePeers,
                 node,
                 filesFolder);
@@ -97,6 +99,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             Supplier<Networks> networks,
             EngineEvents events,
             TaskImages images,
+            Supplier<List<String>> volumeDrivers,
             Consumer<ImagePeers> peers,
             Supplier<TaskNode> node,
             Path filesFolder) {
@@ -105,6 +108,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.attachments = new ContainerAttachments(containers);
         this.networkConfigurer = new NodeNetworkConfigurer(networks, attachments);
         this.images = images;
+        this.volumeDrivers = volumeDrivers;
         this.peers = peers;
         this.node = node;
         this.files = new TaskFiles(filesFolder);
@@ -133,7 +137,9 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         for (String network : TaskContainer.NETWORK_DRIVERS) {
             drivers.add(driver("Network", network));
         }
-        drivers.add(driver("Volume", "local"));
+        for (String volume : volumeDrivers.get()) {
+            drivers.add(driver("Volume", volume));
+        }
         return drivers;
     }
 

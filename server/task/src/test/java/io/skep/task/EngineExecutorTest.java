@@ -82,7 +82,14 @@ final class EngineExecutorTest {
                     InstantSource.system(),
                     event -> {});
             executor = new EngineExecutor(
-                    engine::containers, () -> networks, engine.listeners, this::pull, peers -> {}, () -> NODE, files());
+                    engine::containers,
+                    () -> networks,
+                    engine.listeners,
+                    this::pull,
+                    () -> List.of("local"),
+                    peers -> {},
+                    () -> NODE,
+                    files());
             store = new FileTaskStore(engine.fixture.directory.resolve("tasks"));
             manager = new TaskManager(executor, store, InstantSource.system());
             serially(() -> manager.start(serial));

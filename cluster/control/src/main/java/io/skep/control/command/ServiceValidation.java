@@ -177,6 +177,10 @@ final class ServiceValidation {
             if (!targets.add(mount.getTarget())) {
                 throw invalid("ContainerSpec: duplicate mount point: " + mount.getTarget());
             }
+            if (mount.getType() == Mount.Type.CLUSTER) {
+                throw invalid("ContainerSpec: invalid mount " + mount.getTarget()
+                        + ": Skep does not support cluster (CSI) volumes; use type=volume");
+            }
         }
         if (container.hasHealthcheck()) {
             checkHealth(container.getHealthcheck());

@@ -25,6 +25,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes why a node fails the {@link NodeFilters} for a task, and suggests fixes.
@@ -209,7 +210,7 @@ final class PlacementExplainer {
         return switch (filter) {
             case READY -> availability(rejected);
             case RESOURCES -> List.of(new Hint("lower the resource reservation", reservation(filters.reserved())));
-            case PLUGIN -> List.of(new Hint("install the plugin on a node, or use a driver that is installed", ""));
+            case PLUGIN -> List.of(pluginHint(filters.requirement().missingPlugin(first)));
             case CONSTRAINT -> constraints(filters.requirement().constraints(), task, first);
             case PLATFORM ->
                 List.of(new Hint(
@@ -230,6 +231,23 @@ final class PlacementExplainer {
                                 + service));
             case VOLUMES -> List.of(new Hint("use a mount of type=volume instead", ""));
         };
+    }
+
+    private static Hint pluginHint(NodeRequirement.@Nullable Plugin missing) {
+        if (missing == null || !missing.type().equals("Volume")) {
+            return new Hint("use a driver that the nodes have; Skep does not support log or network plugins", "");
+        }
+        // Only a managed plugin has a repository or a tag in its name.
+        if (missing.name().contains("/") || missing.name().contains(":")) {
+            return new Hint(
+                    missing.name() + " is a managed plugin, which Skep does not support; run the plugin as a host"
+                            + " service with a socket /run/docker/plugins/NAME.sock, and use NAME as the driver",
+                    "");
+        }
+        return new Hint(
+                "run the plugin as a host service on a node, with the socket /run/docker/plugins/" + missing.name()
+                        + ".sock or a spec file in /etc/docker/plugins; Skep does not support docker plugin install",
+                "");
     }
 
     private List<Hint> availability(Collection<Node> nodes) {

@@ -159,7 +159,8 @@ class ExplainerTest {
         assertThat(reasons(why(), "oak")).isEqualTo("missing volume plugin nfs; unsupported platform linux/x86_64");
         assertThat(why().findings().getFirst().hints())
                 .extracting(Hint::text)
-                .contains("use an image for linux/x86_64; this image supports linux/arm64");
+                .contains("use an image for linux/x86_64; this image supports linux/arm64")
+                .anyMatch(hint -> hint.contains("/run/docker/plugins/nfs.sock"));
 
         cluster.update(
                 "web-id", spec -> spec.setTask(ControlFixtures.spec("web", 1).getTask()));

@@ -34,6 +34,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -92,11 +93,7 @@ public final class Containers {
     /** Takes over the containers that run, and starts those again that should. */
     public void recover() throws InterruptedException {
         try {
-            context.networking()
-                    .recover(byId.values().stream()
-                            .filter(each -> each.record().getState().getSupposedToRun())
-                            .map(Container::id)
-                            .collect(Collectors.toSet()));
+            context.networking().recover(supposedToRun());
         } catch (IOException | RuntimeException e) {
             LOG.error("failed to restore container networking", e);
         }
@@ -111,6 +108,14 @@ public final class Containers {
                 LOG.error("failed to restore a container", e.getCause());
             }
         }
+    }
+
+    /** Returns the IDs of the containers whose records say that they run or are about to. */
+    public Set<String> supposedToRun() {
+        return byId.values().stream()
+                .filter(each -> each.record().getState().getSupposedToRun())
+                .map(Container::id)
+                .collect(Collectors.toSet());
     }
 
     /** Starts no container from now on, neither on request nor by a restart policy. */

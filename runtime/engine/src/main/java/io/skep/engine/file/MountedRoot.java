@@ -18,6 +18,7 @@ import java.util.UUID;
 public final class MountedRoot implements Closeable {
     private final Path target;
     private final ConfinedRoot root;
+    private Runnable afterClose = () -> {};
 
     private MountedRoot(Path target, ConfinedRoot root) {
         this.target = target;
@@ -88,10 +89,19 @@ public final class MountedRoot implements Closeable {
         }
     }
 
+    /** Sets the action that releases the sources of the binds. */
+    public void afterClose(Runnable action) {
+        afterClose = action;
+    }
+
     @Override
     public void close() throws IOException {
-        root.close();
-        LinuxFiles.unmount(target, LinuxFiles.MNT_DETACH);
-        Files.deleteIfExists(target);
+        try {
+            root.close();
+            LinuxFiles.unmount(target, LinuxFiles.MNT_DETACH);
+            Files.deleteIfExists(target);
+        } finally {
+            afterClose.run();
+        }
     }
 }

@@ -109,15 +109,16 @@ final class MountParser {
         for (String volume : container.getConfig().getVolumesList()) {
             String destination = destination(volume, "volume");
             if (!all.containsKey(destination) && !host.getTmpfsMap().containsKey(destination)) {
-                all.put(
-                        destination,
-                        MountSpec.of(MountPoint.newBuilder()
-                                .setType("volume")
-                                .setDestination(destination)
-                                .setDriver(Volumes.LOCAL)
-                                .setWritable(true)
-                                .setAnonymous(true)
-                                .setCopies(true)));
+                MountPoint point = MountPoint.newBuilder()
+                        .setType("volume")
+                        .setDestination(destination)
+                        .setWritable(true)
+                        .setAnonymous(true)
+                        .setCopies(true)
+                        .build();
+                Driver driver =
+                        Driver.newBuilder().setName(host.getVolumeDriver()).build();
+                all.put(destination, new MountSpec(point, Map.of(), driver));
             }
         }
         return all;
@@ -237,7 +238,7 @@ final class MountParser {
         Driver driver = volumeDriver.isEmpty()
                 ? null
                 : Driver.newBuilder().setName(volumeDriver).build();
-        point.setName(source).setDriver(Volumes.LOCAL).setAnonymous(source.isEmpty());
+        point.setName(source).setAnonymous(source.isEmpty());
         return new MountSpec(point.build(), Map.of(), driver);
     }
 
@@ -263,9 +264,11 @@ final class MountParser {
         String prefix = "invalid mount config for type \"" + type + "\": ";
         if (!Set.of("bind", "volume", "tmpfs", ImageMounts.TYPE).contains(type)) {
             throw EngineException.invalid(prefix
-                    + (Set.of("npipe", "cluster").contains(type)
-                            ? "mount type not supported by this engine"
-                            : "mount type unknown"));
+                    + switch (type) {
+                        case "cluster" -> "Skep does not support cluster (CSI) volumes; use type=volume";
+                        case "npipe" -> "mount type not supported by this engine";
+                        default -> "mount type unknown";
+                    });
         }
         String destination = destination(mount.getTarget(), type);
         if (mount.hasBindOptions() && !type.equals("bind")) {
@@ -302,7 +305,6 @@ final class MountParser {
                     throw EngineException.invalid(prefix + "must not set Subpath when using anonymous volumes");
                 }
                 point.setName(mount.getSource())
-                        .setDriver(Volumes.LOCAL)
                         .setMode("z")
                         .setAnonymous(mount.getSource().isEmpty())
                         .setSubpath(subpath)

@@ -14,6 +14,7 @@ import io.skep.engine.record.Driver;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
+import io.skep.engine.record.VolumeOptions;
 import io.skep.engine.volume.MountParser.MountSpec;
 import io.skep.linux.DiskSync;
 import io.skep.linux.LinuxFiles;
@@ -88,11 +89,19 @@ public final class VolumeMounts implements MountProvider {
             if (mount.getType().equals("bind")) {
                 SharedMountGuard.OF_HOST.requireMounted(mount.getSource());
             } else if (mount.getType().equals("volume")) {
-                volumes.requireSource(
-                        mount.getSource(),
-                        mount.getVolumeOptions().getDriverConfig().getOptionsMap());
+                VolumeOptions options = mount.getVolumeOptions();
+                volumes.requireAvailable(request(mount.getSource(), options.getDriverConfig(), options.getLabelsMap()));
             }
         }
+    }
+
+    private static CreateVolume request(String name, @Nullable Driver driver, Map<String, String> labels) {
+        return CreateVolume.newBuilder()
+                .setName(name)
+                .setDriver(driver == null ? "" : driver.getName())
+                .putAllDriverOpts(driver == null ? Map.of() : driver.getOptionsMap())
+                .putAllLabels(labels)
+                .build();
     }
 
     @Override
@@ -112,16 +121,11 @@ public final class VolumeMounts implements MountProvider {
                     points.add(point);
                     continue;
                 }
-                Driver driver = wanted.driver();
-                Volume volume = volumes.create(CreateVolume.newBuilder()
-                        .setName(point.getName())
-                        .setDriver(driver == null ? "" : driver.getName())
-                        .putAllDriverOpts(driver == null ? Map.of() : driver.getOptionsMap())
-                        .putAllLabels(wanted.volumeLabels())
-                        .build());
-                volumes.addReference(volume.getName(), container.getId());
+                Volume volume = volumes.createFor(
+                        container.getId(), request(point.getName(), wanted.driver(), wanted.volumeLabels()));
                 points.add(point.toBuilder()
                         .setName(volume.getName())
+                        .setDriver(volume.getDriver())
                         .setSource(volume.getMountpoint())
                         .build());
             }
@@ -145,7 +149,7 @@ public final class VolumeMounts implements MountProvider {
                 try (Entry place = image.root().entry(point.getDestination(), true)) {
                     Path data = volumes.mount(point.getName(), container.getId(), attributes(container, point));
                     try {
-                        copy(place, data);
+                        runIsolated(point, () -> copy(place, data));
                     } finally {
                         volumes.unmount(point.getName(), container.getId());
                     }
@@ -153,6 +157,15 @@ public final class VolumeMounts implements MountProvider {
                     LOG.debug("volume: image has no directory {} to copy from", point.getDestination());
                 }
             }
+        }
+    }
+
+    /** Accesses a volume's files, on a thread of its own if they depend on a plugin or server that may hang. */
+    private void runIsolated(MountPoint point, NetworkShares.Call access) throws IOException {
+        if (point.getType().equals("volume") && !Volumes.isOnThisNode(volumes.require(point.getName()))) {
+            NetworkShares.runOnPlatformThread(access);
+        } else {
+            access.run();
         }
     }
 
@@ -313,8 +326,23 @@ public final class VolumeMounts implements MountProvider {
 
     private Path subpath(ContainerRecord container, MountPoint point, Path data, int index) {
         Path target = subpaths(container).resolve(Integer.toString(index));
+        try {
+            runIsolated(point, () -> bindSubpath(data, point.getSubpath(), target));
+            return target;
+        } catch (NoSuchFileException | NotDirectoryException e) {
+            throw EngineException.invalid("cannot access path " + data.resolve(point.getSubpath()) + ": "
+                    + point.getSubpath() + " not found in " + point.getType() + " " + point.getName());
+        } catch (IOException e) {
+            throw EngineException.internal(
+                    "failed to mount " + point.getSubpath() + " of " + point.getType() + " " + point.getName() + ": "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+
+    private static void bindSubpath(Path data, String subpath, Path target) throws IOException {
         try (ConfinedRoot root = ConfinedRoot.of(data)) {
-            int fd = root.open(ConfinedRoot.clean(point.getSubpath()), LinuxFiles.O_PATH);
+            int fd = root.open(ConfinedRoot.clean(subpath), LinuxFiles.O_PATH);
             try {
                 Files.createDirectories(target.getParent());
                 LinuxFiles.unmount(target, LinuxFiles.MNT_DETACH);
@@ -329,15 +357,6 @@ public final class VolumeMounts implements MountProvider {
             } finally {
                 LinuxFiles.close(fd);
             }
-            return target;
-        } catch (NoSuchFileException | NotDirectoryException e) {
-            throw EngineException.invalid("cannot access path " + data.resolve(point.getSubpath()) + ": "
-                    + point.getSubpath() + " not found in " + point.getType() + " " + point.getName());
-        } catch (IOException e) {
-            throw EngineException.internal(
-                    "failed to mount " + point.getSubpath() + " of " + point.getType() + " " + point.getName() + ": "
-                            + e.getMessage(),
-                    e);
         }
     }
 
@@ -349,7 +368,7 @@ public final class VolumeMounts implements MountProvider {
     public void resume(ContainerRecord container) {
         for (MountPoint point : container.getMountsList()) {
             if (point.getType().equals("volume")) {
-                volumes.markMounted(point.getName(), container.getId(), attributes(container, point));
+                volumes.resume(point.getName(), container.getId(), attributes(container, point));
             }
         }
     }
@@ -401,6 +420,8 @@ public final class VolumeMounts implements MountProvider {
         }
         // Where the image has no place for a mount one is made, as at a start.
         MountedRoot opened = MountedRoot.of(roots(), rootfs, readOnly && container.getMountsCount() == 0);
+        // Not earlier, because a plugin's unmount also ends the binds of its file system.
+        opened.afterClose(() -> deactivate(container));
         try {
             for (MountPoint point : container.getMountsList().stream()
                     .sorted(Comparator.comparingInt(
@@ -408,16 +429,14 @@ public final class VolumeMounts implements MountProvider {
                     .toList()) {
                 @Nullable Path source = source(container, point);
                 if (source != null) {
-                    opened.bind(source, point.getDestination(), readOnly || !point.getWritable());
+                    runIsolated(
+                            point, () -> opened.bind(source, point.getDestination(), readOnly || !point.getWritable()));
                 }
             }
             return opened;
         } catch (IOException | RuntimeException e) {
             opened.close();
             throw e;
-        } finally {
-            // The binds keep what they need.
-            deactivate(container);
         }
     }
 

@@ -2,17 +2,12 @@ package io.skep.engine.volume;
 
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
-import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.record.VolumeUsage;
-import io.skep.linux.AtomicFiles;
-import io.skep.linux.LinuxException;
-import io.skep.linux.LinuxFiles;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,149 +18,165 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The local volume driver. A volume is a plain directory, or a file system ({@code type}, {@code device} and {@code o})
- * that is mounted there while a container uses it.
+ * The volumes of this engine, of all {@linkplain VolumeDriver drivers}. Their names are unique across drivers.
  *
  * <p>A volume is referenced by every container that names it, running or not, and mounted while one of them runs. Both
- * counts are kept in memory and rebuilt from the container records. The mount state is read from the kernel, so mounts
- * left by a killed engine are found.
+ * counts are kept in memory and rebuilt from the container records.
  *
- * <p>Thread-safe. {@link #lock} guards all state. A mount in progress blocks only its own volume, because an
- * unresponsive server can take minutes.
+ * <p>Thread-safe. The monitor guards the counts and is never held during I/O. A call to a driver blocks only its own
+ * volume, because an unresponsive server or plugin can take minutes.
  */
 public final class Volumes {
-    /** The driver of all volumes here. */
-    static final String LOCAL = "local";
+    /** The name of the built-in driver. */
+    public static final String LOCAL = "local";
 
-    /** The label of a volume that nobody named. */
+    /** The label of a volume without a user-chosen name. */
     public static final String ANONYMOUS = "com.docker.volume.anonymous";
 
     private static final Logger LOG = LoggerFactory.getLogger(Volumes.class);
-    private static final String RECORD = "volume.pb";
-    private static final String DATA = "_data";
-    private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]+");
     private static final int NAME_BYTES = 32;
-    private static final Set<String> OPTIONS = Set.of("type", "o", "device", "size");
-    private static final Map<String, List<String>> REQUIRED_OPTIONS =
-            Map.of("device", List.of("type"), "type", List.of("device"), "o", List.of("device", "type"));
 
-    private final Path directory;
+    private final LocalDriver local;
+    private final PluginDriver plugins;
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
     private final SecureRandom random = new SecureRandom();
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Map<String, Volume> byName = new TreeMap<>();
+    private final NameLocks locks = new NameLocks();
+    private final Map<String, Volume> byName = new ConcurrentSkipListMap<>();
     private final Map<String, Set<String>> users = new HashMap<>();
     private final Map<String, Set<String>> mounted = new HashMap<>();
 
-    /** Held before the other lock, one for each volume. */
-    private final Map<String, ReentrantLock> mounting = new ConcurrentHashMap<>();
-
-    /** Reads the records of all volumes. */
-    public Volumes(Path folder, InstantSource clock, Consumer<EngineEvent> events) throws IOException {
-        Files.createDirectories(folder);
-        // The kernel names mounts by their real paths.
-        this.directory = folder.toRealPath();
+    /**
+     * Reads the records of all volumes.
+     *
+     * @param directory of the local volumes; other drivers keep their records beside it
+     */
+    public Volumes(
+            Path directory, VolumePlugins found, Executor executor, InstantSource clock, Consumer<EngineEvent> events)
+            throws IOException {
+        this.local = new LocalDriver(directory);
+        this.plugins =
+                new PluginDriver(found, new ExternalVolumeStore(directory.resolveSibling("plugin-volumes")), executor);
         this.clock = clock;
         this.events = events;
-        try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
-            for (Path volume : each) {
-                if (!Files.exists(volume.resolve(RECORD))) {
-                    // A creation that broke off, or a removal: neither leaves data that anybody has seen.
-                    if (!HostMounts.isMounted(volume.resolve(DATA))) {
-                        AtomicFiles.deleteTree(volume);
-                    }
-                    continue;
-                }
-                try {
-                    Volume record = Volume.parseFrom(Files.readAllBytes(volume.resolve(RECORD)));
-                    byName.put(record.getName(), record);
-                } catch (IOException e) {
-                    LOG.error("volume {}: failed to read record, skipping the volume: {}", volume, e.getMessage());
-                }
-            }
+        for (VolumeDriver driver : List.of(plugins, local)) {
+            driver.load().forEach(volume -> byName.put(volume.getName(), volume));
         }
     }
 
-    /** Returns all volumes by their names. */
+    private VolumeDriver driverOf(Volume volume) {
+        return isOfPlugin(volume) ? plugins : local;
+    }
+
+    private static boolean isOfPlugin(Volume volume) {
+        return !volume.getDriver().equals(LOCAL);
+    }
+
+    /** Returns whether a volume belongs to this node alone. */
+    public static boolean isOnThisNode(Volume volume) {
+        return !isOfPlugin(volume);
+    }
+
+    /** Returns the volumes that this engine has a record of, sorted by name, without contacting a plugin. */
     public List<Volume> all() {
-        lock.lock();
-        try {
-            return List.copyOf(byName.values());
-        } finally {
-            lock.unlock();
-        }
+        return List.copyOf(byName.values());
     }
 
     /**
-     * Finds a volume.
+     * Returns this engine's volumes and those of all plugins, sorted by name.
      *
-     * @throws EngineException NOT_FOUND when there is none of the name
+     * @param warnings receives a message for each plugin that does not respond; its known volumes are still listed
+     */
+    public List<Volume> list(Consumer<String> warnings) {
+        Map<String, Volume> listed = new TreeMap<>();
+        Map<String, List<Volume>> reported = plugins.list(warnings);
+        reported.values().forEach(volumes -> volumes.forEach(volume -> listed.putIfAbsent(volume.getName(), volume)));
+        for (Volume volume : all()) {
+            String name = volume.getName();
+            // A volume that its plugin no longer lists was removed through another node.
+            if (!reported.containsKey(volume.getDriver()) || listed.containsKey(name) || isUsed(name)) {
+                listed.put(name, volume);
+            }
+        }
+        return List.copyOf(listed.values());
+    }
+
+    /**
+     * Returns the record of a volume, without contacting a plugin.
+     *
+     * @throws EngineException NOT_FOUND if this engine has none
      */
     public Volume require(String name) {
-        lock.lock();
-        try {
-            Volume volume = byName.get(name);
-            if (volume == null) {
-                throw EngineException.notFound("get " + name + ": no such volume");
-            }
-            return volume;
-        } finally {
-            lock.unlock();
+        Volume volume = byName.get(name);
+        if (volume == null) {
+            throw notFound(name);
         }
+        return volume;
+    }
+
+    private static EngineException notFound(String name) {
+        return EngineException.notFound("get " + name + ": no such volume");
+    }
+
+    /**
+     * Returns a volume of this engine or of a plugin, with the plugin's status.
+     *
+     * @throws EngineException NOT_FOUND if there is none
+     */
+    public Volume inspect(String name) {
+        Volume volume = byName.get(name);
+        if (volume == null) {
+            return plugins.find(name).orElseThrow(() -> notFound(name));
+        }
+        return isOfPlugin(volume) ? plugins.inspect(volume) : volume;
     }
 
     /** Returns whether a container, running or not, uses a volume. */
-    public boolean isUsed(String name) {
-        lock.lock();
-        try {
-            return users.containsKey(name);
-        } finally {
-            lock.unlock();
-        }
+    public synchronized boolean isUsed(String name) {
+        return users.containsKey(name);
     }
 
-    /** Returns how much a volume holds and how many containers use it. */
+    private synchronized List<String> usersOf(String name) {
+        return List.copyOf(users.getOrDefault(name, Set.of()));
+    }
+
+    /** Returns the size of a volume, if it is on this node, and how many containers use it. */
     public VolumeUsage usage(String name) {
         Volume volume = require(name);
         long size = -1;
         try {
-            size = sizeBytes(Path.of(volume.getMountpoint()));
+            if (isOnThisNode(volume)) {
+                size = sizeBytes(Path.of(volume.getMountpoint()));
+            }
         } catch (IOException e) {
             LOG.warn("volume {}: failed to compute size: {}", name, e.getMessage());
         }
-        lock.lock();
-        try {
-            return VolumeUsage.newBuilder()
-                    .setSize(size)
-                    .setRefCount(users.getOrDefault(name, Set.of()).size())
-                    .build();
-        } finally {
-            lock.unlock();
-        }
+        return VolumeUsage.newBuilder()
+                .setSize(size)
+                .setRefCount(usersOf(name).size())
+                .build();
     }
 
-    /** Returns how many bytes the files in a folder have together. */
-    public static long sizeBytes(Path folder) throws IOException {
+    /** Returns the total size of the files in a directory. */
+    public static long sizeBytes(Path directory) throws IOException {
         long[] bytes = {0};
-        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
                 bytes[0] += attributes.size();
@@ -181,108 +192,111 @@ public final class Volumes {
         return bytes[0];
     }
 
-    /** Makes a volume; one of that name that is there is returned as it is. */
+    /** Creates a volume, or returns the existing one of that name unchanged. */
     public Volume create(CreateVolume request) {
-        Map<String, String> labels = new HashMap<>(request.getLabelsMap());
-        String name = request.getName();
-        if (name.isEmpty()) {
+        return create(request, _ -> {});
+    }
+
+    /** Like {@link #create}, and references the volume before it can be removed. */
+    Volume createFor(String containerId, CreateVolume request) {
+        return create(request, volume -> addReference(volume.getName(), containerId));
+    }
+
+    private Volume create(CreateVolume request, Consumer<Volume> underLock) {
+        Volume.Builder requested = toVolume(request);
+        if (request.getName().isEmpty()) {
             byte[] bytes = new byte[NAME_BYTES];
             random.nextBytes(bytes);
-            name = HexFormat.of().formatHex(bytes);
-            labels.put(ANONYMOUS, "");
+            requested.setName(HexFormat.of().formatHex(bytes)).putLabels(ANONYMOUS, "");
         }
-        check(name, request);
-        lock.lock();
-        try {
-            Volume existing = byName.get(name);
-            if (existing != null) {
-                return existing;
-            }
-            Volume volume = Volume.newBuilder()
-                    .setName(name)
-                    .setDriver(LOCAL)
-                    .setScope("local")
-                    .setCreatedAt(
-                            clock.instant().truncatedTo(ChronoUnit.SECONDS).toString())
-                    .setMountpoint(directory.resolve(name).resolve(DATA).toString())
-                    .putAllLabels(labels)
-                    .putAllOptions(request.getDriverOptsMap())
-                    .build();
-            Path place = directory.resolve(name);
-            Files.createDirectories(place.resolve(DATA));
-            Files.setAttribute(place, "unix:mode", 0701);
-            Files.setAttribute(place.resolve(DATA), "unix:mode", 0755);
-            AtomicFiles.write(place.resolve(RECORD), volume.toByteArray());
-            byName.put(name, volume);
-            emitEvent("create", name, Map.of());
+        String name = requested.getName();
+        try (var _ = locks.lock(name)) {
+            Volume volume = findOrCreate(requested.build(), !request.getDriver().isEmpty());
+            underLock.accept(volume);
             return volume;
         } catch (IOException e) {
             throw EngineException.internal("create " + name + ": " + e.getMessage(), e);
-        } finally {
-            lock.unlock();
+        } catch (EngineException e) {
+            throw withContext("create " + name, e);
         }
     }
 
-    private static void check(String name, CreateVolume request) {
-        if (!request.getDriver().isEmpty() && !request.getDriver().equals(LOCAL)) {
-            throw EngineException.notFound("error looking up volume plugin " + request.getDriver() + ": plugin \""
-                    + request.getDriver() + "\" not found");
+    private Volume.Builder toVolume(CreateVolume request) {
+        return Volume.newBuilder()
+                .setName(request.getName())
+                .setDriver(request.getDriver().isEmpty() ? LOCAL : request.getDriver())
+                .setCreatedAt(clock.instant().truncatedTo(ChronoUnit.SECONDS).toString())
+                .putAllLabels(request.getLabelsMap())
+                .putAllOptions(request.getDriverOptsMap());
+    }
+
+    private Volume findOrCreate(Volume requested, boolean driverNamed) throws IOException {
+        String name = requested.getName();
+        Volume existing = byName.get(name);
+        if (existing != null && driverNamed && !existing.getDriver().equals(requested.getDriver())) {
+            throw EngineException.conflict("create " + name + ": driver '" + existing.getDriver()
+                    + "' already has volume '" + name + "': volume name must be unique");
         }
-        if (name.length() == 1) {
-            throw EngineException.invalid("create " + name
-                    + ": volume name is too short, names should be at least two alphanumeric characters");
+        if (existing != null && isOfPlugin(existing)) {
+            return plugins.exists(existing) ? existing : add(driverNamed ? requested : existing);
         }
-        if (!NAME.matcher(name).matches() || name.length() > 255) {
-            throw EngineException.invalid("create " + name + ": \"" + name
-                    + "\" includes invalid characters for a local volume name, only"
-                    + " \"[a-zA-Z0-9][a-zA-Z0-9_.-]\" are allowed. If you intended to pass a host directory, use"
-                    + " absolute path");
-        }
-        Map<String, String> options = request.getDriverOptsMap();
-        for (String option : new TreeSet<>(options.keySet())) {
-            if (!OPTIONS.contains(option)) {
-                throw EngineException.invalid("create " + name + ": invalid option: \"" + option + "\"");
+        if (existing == null && !driverNamed && !requested.containsLabels(ANONYMOUS)) {
+            Optional<Volume> found = plugins.find(name);
+            if (found.isPresent()) {
+                return add(requested.toBuilder()
+                        .setDriver(found.get().getDriver())
+                        .clearOptions()
+                        .build());
             }
-            for (String needed : REQUIRED_OPTIONS.getOrDefault(option, List.of())) {
-                if (!options.containsKey(needed)) {
-                    throw EngineException.invalid("create " + name + ": missing required option: \"" + needed + "\"");
-                }
-            }
         }
-        if (options.containsKey("size") && !options.containsKey("device")) {
-            throw EngineException.invalid(
-                    "create " + name + ": quota size requested but no quota support: for a tmpfs, use --opt o=size=…");
+        if (!isOfPlugin(requested)) {
+            LocalDriver.validate(name, requested.getOptionsMap());
         }
+        return existing == null ? add(requested) : existing;
+    }
+
+    private Volume add(Volume requested) throws IOException {
+        Volume volume = driverOf(requested).create(requested);
+        byName.put(volume.getName(), volume);
+        emitEvent("create", volume, Map.of());
+        return volume;
+    }
+
+    /** Names the operation in a plugin's error. Other errors already do. */
+    private static EngineException withContext(String operation, EngineException failure) {
+        return failure.kind() == EngineException.Kind.INTERNAL || failure.kind() == EngineException.Kind.UNAVAILABLE
+                ? new EngineException(failure.kind(), operation + ": " + failure.text(), failure)
+                : failure;
     }
 
     /**
-     * Removes a volume and what is in it.
+     * Removes a volume.
      *
-     * @param force whether it is no error when there is none
+     * @param force whether to accept that it does not exist, or that its plugin does not respond
      */
     public void remove(String name, boolean force) {
-        lock.lock();
-        try {
-            if (force && !byName.containsKey(name)) {
-                return;
+        try (var _ = locks.lock(name)) {
+            Volume volume = Optional.ofNullable(byName.get(name))
+                    .or(() -> plugins.find(name))
+                    .orElse(null);
+            if (volume == null) {
+                if (force) {
+                    return;
+                }
+                throw notFound(name);
             }
-            Volume volume = require(name);
-            Set<String> using = users.getOrDefault(name, Set.of());
+            List<String> using = usersOf(name);
             if (!using.isEmpty()) {
                 throw EngineException.conflict(
                         "remove " + name + ": volume is in use - [" + String.join(", ", using) + "]");
             }
-            unmount(volume);
-            // The record first: what is half deleted is no volume any more.
-            AtomicFiles.delete(directory.resolve(name).resolve(RECORD));
+            driverOf(volume).remove(volume, force);
             byName.remove(name);
-            AtomicFiles.deleteTree(directory.resolve(name));
-            mounting.remove(name);
-            emitEvent("destroy", name, Map.of());
+            emitEvent("destroy", volume, Map.of());
         } catch (IOException e) {
             throw EngineException.internal("remove " + name + ": " + e.getMessage(), e);
-        } finally {
-            lock.unlock();
+        } catch (EngineException e) {
+            throw withContext("remove " + name, e);
         }
     }
 
@@ -297,12 +311,12 @@ public final class Volumes {
         }
     }
 
-    /** Removes the volumes that no container uses and that are wanted gone. */
+    /** Removes the matching local volumes that no container uses. Other drivers' volumes may be in use elsewhere. */
     public PruneReport prune(Predicate<Volume> wanted) {
         List<String> names = new ArrayList<>();
         long bytes = 0;
         for (Volume volume : all()) {
-            if (isUsed(volume.getName()) || !wanted.test(volume)) {
+            if (!isOnThisNode(volume) || isUsed(volume.getName()) || !wanted.test(volume)) {
                 continue;
             }
             try {
@@ -321,7 +335,7 @@ public final class Volumes {
 
     /** Returns the volumes a container uses, each once. */
     static Collection<String> namesUsedBy(ContainerRecord container) {
-        Set<String> names = new TreeSet<>(Comparator.naturalOrder());
+        Set<String> names = new TreeSet<>();
         for (MountPoint point : container.getMountsList()) {
             if (point.getType().equals("volume")) {
                 names.add(point.getName());
@@ -330,27 +344,20 @@ public final class Volumes {
         return names;
     }
 
-    /** A container uses a volume from now on, whether it runs or not. */
-    void addReference(String name, String containerId) {
-        lock.lock();
-        try {
-            users.computeIfAbsent(name, key -> new TreeSet<>()).add(containerId);
-        } finally {
-            lock.unlock();
-        }
+    /** Records that a container, running or not, uses a volume. */
+    synchronized void addReference(String name, String containerId) {
+        var _ = put(users, name, containerId);
     }
 
-    /** A container does not use a volume any more. */
-    void removeReference(String name, String containerId) {
-        lock.lock();
-        try {
-            remove(users, name, containerId);
-        } finally {
-            lock.unlock();
-        }
+    synchronized void removeReference(String name, String containerId) {
+        var _ = drop(users, name, containerId);
     }
 
-    private static boolean remove(Map<String, Set<String>> sets, String name, String containerId) {
+    private synchronized boolean put(Map<String, Set<String>> sets, String name, String containerId) {
+        return sets.computeIfAbsent(name, _ -> new TreeSet<>()).add(containerId);
+    }
+
+    private synchronized boolean drop(Map<String, Set<String>> sets, String name, String containerId) {
         Set<String> set = sets.get(name);
         if (set == null || !set.remove(containerId)) {
             return false;
@@ -361,142 +368,70 @@ public final class Volumes {
         return true;
     }
 
-    /** Makes the files of a volume ready for a container that is about to run; returns where they are. */
+    /**
+     * Checks that the storage of a volume can be used now.
+     *
+     * @param request describes the volume if it does not exist yet
+     */
+    void requireAvailable(CreateVolume request) {
+        Volume volume = byName.getOrDefault(request.getName(), toVolume(request).build());
+        driverOf(volume).requireAvailable(volume);
+    }
+
+    /** Mounts a volume for a container that is about to run, and returns its directory. */
     Path mount(String name, String containerId, Map<String, String> attributes) {
-        ReentrantLock own = mounting.computeIfAbsent(name, key -> new ReentrantLock());
-        own.lock();
+        Volume volume = require(name);
         try {
-            Volume volume = require(name);
-            Path data = Path.of(volume.getMountpoint());
-            if (volume.getOptionsMap().containsKey("device")) {
-                requireSource(volume.getOptionsMap());
-                NetworkShares.runOnPlatformThread(() -> dropIfDead(data));
-                if (!HostMounts.isMounted(data)) {
-                    mount(data, volume.getOptionsMap());
-                }
-            }
-            markMounted(name, containerId, attributes);
+            Path data = driverOf(volume).mount(volume, containerId);
+            markMounted(volume, containerId, attributes);
             return data;
         } catch (IOException e) {
             throw EngineException.internal("failed to mount volume " + name + ": " + e.getMessage(), e);
-        } finally {
-            own.unlock();
+        } catch (EngineException e) {
+            throw isOfPlugin(volume) ? withContext("error while mounting volume '" + name + "'", e) : e;
         }
     }
 
-    /** A container has a volume mounted, which stays so until its end. */
-    void markMounted(String name, String containerId, Map<String, String> attributes) {
-        lock.lock();
-        try {
-            if (mounted.computeIfAbsent(name, key -> new TreeSet<>()).add(containerId)) {
-                emitEvent("mount", name, attributes);
-            }
-        } finally {
-            lock.unlock();
+    /** Adopts the mount of a container that an earlier engine started. */
+    void resume(String name, String containerId, Map<String, String> attributes) {
+        Volume volume = byName.get(name);
+        if (volume != null) {
+            driverOf(volume).resume(volume, containerId);
+            markMounted(volume, containerId, attributes);
         }
     }
 
-    /** A bind of a FUSE mount whose program has died stays dead, also when that is mounted anew. */
-    private static void dropIfDead(Path data) throws IOException {
-        try {
-            LinuxFiles.close(LinuxFiles.open(data, LinuxFiles.O_RDONLY | LinuxFiles.O_DIRECTORY));
-        } catch (LinuxException e) {
-            if (e.errno() == LinuxException.ENOTCONN) {
-                LinuxFiles.unmount(data, LinuxFiles.MNT_DETACH);
-            }
+    /** Releases the plugin mounts that an earlier engine made for other containers than these. Does not wait. */
+    public void retainMounts(Predicate<String> containerIds) {
+        plugins.retainMounts(containerIds);
+    }
+
+    private void markMounted(Volume volume, String containerId, Map<String, String> attributes) {
+        if (put(mounted, volume.getName(), containerId)) {
+            emitEvent("mount", volume, attributes);
         }
     }
 
-    private static void mount(Path data, Map<String, String> options) {
-        String type = options.getOrDefault("type", "");
-        String device = options.getOrDefault("device", "");
-        String details = options.getOrDefault("o", "");
-        try {
-            if (NetworkShares.isNetworkType(type)) {
-                NetworkShares.runOnPlatformThread(
-                        () -> HostMounts.mount(device, data, type, NetworkShares.options(type, device, details)));
-            } else {
-                HostMounts.mount(device, data, type, List.of(details.split(",", -1)));
-            }
-        } catch (IOException e) {
-            throw EngineException.internal(
-                    "error while mounting volume '" + data + "': failed to mount local volume: mount " + device + ":"
-                            + data + (details.isEmpty() ? "" : ", data: " + NetworkShares.withoutPassword(details))
-                            + ": " + e.getMessage() + advice(type, e),
-                    e);
-        }
-    }
-
-    private static String advice(String type, IOException failure) {
-        return failure instanceof LinuxException refusal && refusal.errno() == LinuxException.ENODEV
-                ? "; the kernel does not support file system type \"" + type + "\": install its module, or, if it"
-                        + " needs a mount helper, add it to /etc/fstab and bind-mount its directory"
-                : "";
-    }
-
-    /**
-     * Makes sure that the folder which a volume binds, if it does, is no bare mount point.
-     *
-     * @param options what the volume will be made with unless it is there
-     */
-    void requireSource(String name, Map<String, String> options) {
-        Volume existing;
-        lock.lock();
-        try {
-            existing = byName.get(name);
-        } finally {
-            lock.unlock();
-        }
-        requireSource(existing == null ? options : existing.getOptionsMap());
-    }
-
-    private static void requireSource(Map<String, String> options) {
-        String device = options.get("device");
-        if (device != null && !NetworkShares.isNetworkType(options.getOrDefault("type", ""))) {
-            SharedMountGuard.OF_HOST.requireMounted(device);
-        }
-    }
-
-    /** A container that uses a volume has ended. */
+    /** Releases the mount of a container that has exited. */
     void unmount(String name, String containerId) {
-        ReentrantLock own = mounting.computeIfAbsent(name, key -> new ReentrantLock());
-        own.lock();
+        boolean wasMounted = drop(mounted, name, containerId);
+        Volume volume = byName.get(name);
+        if (volume == null) {
+            return;
+        }
         try {
-            boolean was;
-            Volume unused;
-            lock.lock();
-            try {
-                was = remove(mounted, name, containerId);
-                unused = mounted.containsKey(name) ? null : byName.get(name);
-            } finally {
-                lock.unlock();
-            }
-            if (unused != null) {
-                unmount(unused);
-            }
-            if (was) {
-                emitEvent("unmount", name, Map.of("container", containerId));
+            driverOf(volume).unmount(volume, containerId);
+            if (wasMounted) {
+                emitEvent("unmount", volume, Map.of("container", containerId));
             }
         } catch (IOException e) {
             LOG.warn("volume {}: failed to unmount: {}", name, e.getMessage());
-        } finally {
-            own.unlock();
         }
     }
 
-    private static void unmount(Volume volume) throws IOException {
-        Path data = Path.of(volume.getMountpoint());
-        if (volume.getOptionsMap().containsKey("device")) {
-            LinuxFiles.unmount(data, LinuxFiles.MNT_DETACH);
-            if (HostMounts.isMounted(data)) {
-                throw new IOException(data + " is still mounted");
-            }
-        }
-    }
-
-    private void emitEvent(String action, String name, Map<String, String> more) {
+    private void emitEvent(String action, Volume volume, Map<String, String> more) {
         Map<String, String> attributes = new HashMap<>(more);
-        attributes.put("driver", LOCAL);
-        events.accept(new EngineEvent("volume", action, name, attributes, clock.instant()));
+        attributes.put("driver", volume.getDriver());
+        events.accept(new EngineEvent("volume", action, volume.getName(), attributes, clock.instant()));
     }
 }

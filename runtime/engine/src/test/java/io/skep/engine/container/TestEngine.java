@@ -22,6 +22,7 @@ import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
 import io.skep.engine.volume.ImageMounts;
 import io.skep.engine.volume.VolumeMounts;
+import io.skep.engine.volume.VolumePlugins;
 import io.skep.engine.volume.Volumes;
 import io.skep.image.ImageSource.Image;
 import io.skep.network.Networking;
@@ -87,7 +88,16 @@ public final class TestEngine implements AutoCloseable {
             networking = networkingFactory == null
                     ? new NoNetworks()
                     : networkingFactory.make(folder, executor, events::add);
-            volumes = new Volumes(fixture.directory.resolve("volumes"), InstantSource.system(), events::add);
+            volumes = new Volumes(
+                    fixture.directory.resolve("volumes"),
+                    new VolumePlugins(
+                            fixture.directory.resolve("plugins"),
+                            List.of(fixture.directory.resolve("plugins")),
+                            fixture.loops,
+                            executor),
+                    executor,
+                    InstantSource.system(),
+                    events::add);
             context = new ContainerContext(
                     fixture.containerd,
                     new LayerStore(fixture.containerd, "overlayfs"),

@@ -384,7 +384,8 @@ final class VolumesTest {
                 .hasMessage("create ab: missing required option: \"device\"");
         assertThatThrownBy(() -> engine.instance.volumes.create(
                         named("ab").toBuilder().setDriver("rexray").build()))
-                .hasMessage("error looking up volume plugin rexray: plugin \"rexray\" not found");
+                .hasMessageStartingWith(
+                        "error looking up volume plugin rexray: plugin \"rexray\" not found: Skep does not support managed plugins");
         // What a refused container made before it was refused goes with it.
         assertThatThrownBy(() -> run(
                         HostConfig.newBuilder()

@@ -11,6 +11,7 @@ import io.skep.api.json.RecordJson;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.Volumes;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -40,7 +41,8 @@ public final class VolumeEndpoints {
     private Reply list(Call call) {
         Filters filters = call.filters("dangling", "driver", "label", "name");
         Volumes volumes = volumes();
-        List<Volume> found = volumes.all().stream()
+        List<String> warnings = new ArrayList<>();
+        List<Volume> found = volumes.list(warnings::add).stream()
                 .filter(volume -> filters.matchesExactly("driver", volume.getDriver())
                         && filters.matchesPattern("name", volume.getName())
                         && filters.matchesLabels("label", volume.getLabelsMap())
@@ -48,7 +50,7 @@ public final class VolumeEndpoints {
                 .toList();
         return Reply.json(JsonOut.object(out -> {
             out.array("Volumes", found, (each, volume) -> each.fields(RecordJson.fields(volume)));
-            out.textsOrNull("Warnings", List.of());
+            out.textsOrNull("Warnings", warnings);
         }));
     }
 
@@ -58,14 +60,14 @@ public final class VolumeEndpoints {
     }
 
     private Reply inspect(Call call) {
-        return Reply.json(RecordJson.object(volumes().require(call.path("name"))));
+        return Reply.json(RecordJson.object(volumes().inspect(call.path("name"))));
     }
 
     private Reply update(Call call) {
         volumes().require(call.path("name"));
         throw new ApiException(
                 400,
-                "only cluster volumes can be updated, and Skep does not support them; remove and recreate the volume");
+                "only cluster (CSI) volumes can be updated, and Skep does not support them; remove and recreate the volume");
     }
 
     private Reply remove(Call call) {

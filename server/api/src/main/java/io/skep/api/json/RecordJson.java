@@ -195,7 +195,12 @@ public final class RecordJson {
         readFields(builder, anyCase, path, version);
         for (String name : builder.getDescriptorForType().getOptions().getExtension(Json.refused)) {
             if (!isZeroValue(anyCase.get(name))) {
-                throw new ApiException(400, "field " + path(path, name) + " is not supported by this engine");
+                throw new ApiException(
+                        400,
+                        "field " + path(path, name) + " is not supported by this engine"
+                                + (name.equals("ClusterVolumeSpec")
+                                        ? ": Skep does not support cluster (CSI) volumes"
+                                        : ""));
             }
         }
     }

@@ -126,7 +126,9 @@ public final class SystemEndpoints {
                 "DriverStatus",
                 described == null ? List.of() : List.of(List.of("driver-type", "io.containerd.snapshotter.v1")));
         out.object("Plugins", plugins -> {
-            plugins.texts("Volume", described == null ? List.of() : List.of("local"));
+            plugins.texts(
+                    "Volume",
+                    described == null ? List.of() : engineProvider.engine().volumeDrivers());
             plugins.texts(
                     "Network",
                     described == null

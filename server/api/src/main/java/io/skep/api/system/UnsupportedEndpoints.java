@@ -12,10 +12,10 @@ public final class UnsupportedEndpoints {
             "GET /containers/{id}/checkpoints",
             "POST /containers/{id}/checkpoints",
             "DELETE /containers/{id}/checkpoints/{checkpoint}",
-            "POST /build/cancel",
-            "GET /plugins/privileges",
-            "POST /plugins/pull",
-            "POST /plugins/create");
+            "POST /build/cancel");
+
+    private static final List<String> MANAGED_PLUGINS =
+            List.of("GET /plugins/privileges", "POST /plugins/pull", "POST /plugins/create");
 
     private static final List<String> OF_ONE_PLUGIN = List.of(
             "GET /plugins/{name...}/json",
@@ -37,6 +37,14 @@ public final class UnsupportedEndpoints {
         for (String endpoint : ENGINE) {
             add(router, endpoint, _ -> {
                 throw new ApiException(501, endpoint.replace("...", "") + " is not supported by Skep");
+            });
+        }
+        for (String endpoint : MANAGED_PLUGINS) {
+            add(router, endpoint, _ -> {
+                throw new ApiException(
+                        501,
+                        endpoint + ": Skep does not support managed plugins; run a volume plugin as a"
+                                + " host service, with a socket in /run/docker/plugins or a spec file in /etc/docker/plugins");
             });
         }
         // "docker inspect" looks here last, and has its own words for what is nowhere.

@@ -127,7 +127,8 @@ class RecordJsonTest {
                         "{\"ClusterVolumeSpec\":{\"Group\":\"a\"}}",
                         CreateVolume.getDefaultInstance(),
                         ApiVersion.NEWEST))
-                .hasMessage("field ClusterVolumeSpec is not supported by this engine");
+                .hasMessage(
+                        "field ClusterVolumeSpec is not supported by this engine: Skep does not support cluster (CSI) volumes");
         // Clients in Go send what nobody set with its zero value.
         assertThat(read(
                                 "{\"Name\":\"a\",\"ClusterVolumeSpec\":{\"Group\":\"\"}}",

@@ -34,6 +34,7 @@
     <module>server/task</module>
     <module>server/config</module>
     <module>server/registry</module>
+    <module>server/backup</module>
     <module>server/node</module>
     <module>server/api</module>
     <module>server/daemon</module>
@@ -207,6 +208,11 @@
       <dependency>
         <groupId>io.skep</groupId>
         <artifactId>registry</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -19,6 +19,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
         DATA_PATH,
         DISK_FULL,
         DUPLICATE_IDENTITY,
+        LOCAL_BACKUP,
         PORT_CONFLICT,
         REPAIR_FAILED,
         SUBNET_COLLISION;

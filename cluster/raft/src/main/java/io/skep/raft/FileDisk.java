@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /** A real directory, locked against other processes and, on POSIX file systems, accessible only to its owner. */
 final class FileDisk implements RaftDisk {
-    private static final String LOCK = "lock";
+    static final String LOCK = "lock";
     private static final boolean POSIX =
             FileSystems.getDefault().supportedFileAttributeViews().contains("posix");
 

@@ -166,7 +166,7 @@ public final class RaftConsensus implements Consensus {
         };
     }
 
-    private record Adapter(StateMachine machine) implements ReplicatedStateMachine {
+    record Adapter(StateMachine machine) implements ReplicatedStateMachine {
         @Override
         public void apply(long index, ByteString entry) {
             machine.apply(index, entry);

@@ -8,6 +8,7 @@ import io.skep.api.auth.EventVisibility;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.EngineInfo;
 import io.skep.api.backend.EngineProvider;
+import io.skep.api.backup.StateBackupEndpoints;
 import io.skep.api.distribution.RegistryAdminEndpoints;
 import io.skep.api.distribution.RegistryEndpoints;
 import io.skep.api.distribution.RegistryProxy;
@@ -129,6 +130,7 @@ public final class Routes {
         new SystemEndpoints(engine, node, events, engineProvider).addTo(router);
         new ConditionEndpoints(node).addTo(router);
         new SwarmEndpoints(clusterProvider, node).addTo(router);
+        new StateBackupEndpoints(node).addTo(router);
         new NodeEndpoints(clusterProvider).addTo(router);
         new ServiceEndpoints(clusterProvider).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);

@@ -1,11 +1,14 @@
 package io.skep.api;
 
+import io.skep.backup.state.LocalBackups;
+import io.skep.backup.state.StateBackup;
 import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RemoteRegistry;
 import io.skep.wire.Access;
 import io.skep.wire.Peer;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,6 +85,21 @@ public final class FakeNode implements SwarmNode {
     @Override
     public synchronized void join(JoinRequest request) {
         requests.add(request);
+    }
+
+    @Override
+    public String restore(RestoreRequest request) {
+        return "restored";
+    }
+
+    @Override
+    public StateBackup backUp() throws IOException {
+        throw new IOException("this node has no Raft log");
+    }
+
+    @Override
+    public List<LocalBackups.Entry> localBackups() {
+        return List.of();
     }
 
     @Override

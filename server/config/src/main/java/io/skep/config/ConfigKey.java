@@ -183,6 +183,13 @@ enum ConfigKey {
             Type.STRINGS,
             "HOST:PORT",
             "additional address at which to look for managers"),
+    STATE_BACKUP_INTERVAL(
+            "state-backup-interval",
+            "",
+            "--state-backup-interval",
+            Type.INTEGER,
+            "SECONDS",
+            "shortest time between a manager's local backups of the cluster state; 0 disables them"),
     REGISTRY_FOR_DOCKER(
             "registry-for-docker",
             "",

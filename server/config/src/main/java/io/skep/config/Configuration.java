@@ -95,7 +95,8 @@ public record Configuration(
             String defaultAdvertiseAddress,
             String advertiseAddress,
             List<Endpoint> managers,
-            Optional<Path> dockerDataRoot) {
+            Optional<Path> dockerDataRoot,
+            Duration backupInterval) {
         public Swarm {
             managers = List.copyOf(managers);
         }

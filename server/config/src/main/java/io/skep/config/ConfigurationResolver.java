@@ -48,6 +48,7 @@ final class ConfigurationResolver {
     private static final String RUNC = "runc";
     private static final String CRUN = "crun";
     private static final SettingSource DEFAULT = new SettingSource.Default();
+    private static final Duration LONGEST_BACKUP_INTERVAL = Duration.ofDays(30);
     private static final Duration LONGEST_SHUTDOWN = Duration.ofDays(1);
     private static final int SWARM_PORT = 2377;
     private static final Map<String, ConfigKey> PROXIES = Map.of(
@@ -165,7 +166,8 @@ final class ConfigurationResolver {
                                 .text(),
                         single(ConfigKey.SWARM_ADVERTISE_ADDR, "", DEFAULT).text(),
                         parsed(ConfigKey.SWARM_MANAGERS, text -> endpoint(text, SWARM_PORT)),
-                        dockerDataRoot()),
+                        dockerDataRoot(),
+                        stateBackupInterval()),
                 lan(),
                 log,
                 auditSyslog(),
@@ -618,6 +620,18 @@ final class ConfigurationResolver {
             }
             return endpoint;
         }));
+    }
+
+    private Duration stateBackupInterval() {
+        RawSetting interval = single(ConfigKey.STATE_BACKUP_INTERVAL, "3600", DEFAULT);
+        long seconds = INTEGER.matcher(interval.text()).matches() ? Long.parseLong(interval.text()) : -1;
+        if (seconds < 0 || seconds > LONGEST_BACKUP_INTERVAL.toSeconds()) {
+            throw error(
+                    ConfigKey.STATE_BACKUP_INTERVAL,
+                    interval,
+                    "expected 1 to " + LONGEST_BACKUP_INTERVAL.toSeconds() + " seconds, or 0 for no backups");
+        }
+        return Duration.ofSeconds(seconds);
     }
 
     private Optional<Duration> shutdownTimeout() {

@@ -227,6 +227,7 @@ final class Daemon {
                 lanNames(),
                 new NodeCallHandler(engine)::handle,
                 swarm.dockerDataRoot(),
+                swarm.backupInterval(),
                 conditions,
                 clock);
     }

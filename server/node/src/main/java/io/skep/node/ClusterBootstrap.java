@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 record ClusterBootstrap(
         NodeCredentials credentials, @Nullable UnlockKey unlockKey, InitCluster cluster) {
     /** Keys of this subsystem unlock managers. */
-    static final String UNLOCK_SUBSYSTEM = "swarm-manager";
+    private static final String UNLOCK_SUBSYSTEM = "swarm-manager";
 
     private static final String CLUSTER_NAME = "default";
 
@@ -84,18 +84,32 @@ record ClusterBootstrap(
             cluster.addUnlockKeys(
                     EncryptionKey.newBuilder().setSubsystem(UNLOCK_SUBSYSTEM).setKey(unlockKey.bytes()));
         }
-        Node node = Node.newBuilder()
+        Node node = managerNode(identity, certificateRequest, chain, request.dataPathPort(), request.availability());
+        return new ClusterBootstrap(
+                credentials,
+                unlockKey,
+                InitCluster.newBuilder().setCluster(cluster).setNode(node).build());
+    }
+
+    /** Returns the node object of a first manager, whose certificate no other manager has issued. */
+    static Node managerNode(
+            NodeIdentity identity,
+            CertificateRequest certificateRequest,
+            ByteString chain,
+            int dataPathPort,
+            NodeSpec.Availability availability) {
+        return Node.newBuilder()
                 .setId(identity.nodeId())
                 .setRole(NodeRole.MANAGER)
                 // The ingress network gets its subnet before this node's agent registers.
                 .setDescription(NodeDescription.newBuilder()
                         .setFeatureLevel(FeatureLevel.CURRENT)
                         .addAllRoutes(HostRoutes.read()))
-                .setVXLANUDPPort(request.dataPathPort())
+                .setVXLANUDPPort(dataPathPort)
                 .setSpec(NodeSpec.newBuilder()
                         .setDesiredRole(NodeRole.MANAGER)
                         .setMembership(NodeSpec.Membership.ACCEPTED)
-                        .setAvailability(request.availability()))
+                        .setAvailability(availability))
                 .setCertificate(Certificate.newBuilder()
                         .setRole(NodeRole.MANAGER)
                         .setCn(identity.nodeId())
@@ -103,10 +117,17 @@ record ClusterBootstrap(
                         .setCertificate(chain)
                         .setStatus(IssuanceStatus.newBuilder().setState(IssuanceStatus.State.ISSUED)))
                 .build();
-        return new ClusterBootstrap(
-                credentials,
-                unlockKey,
-                InitCluster.newBuilder().setCluster(cluster).setNode(node).build());
+    }
+
+    /** Returns the autolock key of a cluster, or null. */
+    static @Nullable UnlockKey unlockKeyOf(Cluster cluster) {
+        UnlockKey found = null;
+        for (EncryptionKey key : cluster.getUnlockKeysList()) {
+            if (key.getSubsystem().equals(UNLOCK_SUBSYSTEM)) {
+                found = new UnlockKey(key.getKey());
+            }
+        }
+        return found;
     }
 
     /** Without the keys and tokens. */

@@ -6,6 +6,8 @@ import io.skep.agent.ca.EnrolmentException;
 import io.skep.agent.ca.LiveCredentials;
 import io.skep.agent.exec.TaskExecutor;
 import io.skep.agent.transport.KnownManagers;
+import io.skep.backup.state.LocalBackups;
+import io.skep.backup.state.StateBackup;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.NodeCredentialStore;
 import io.skep.certs.swarm.NodeCredentialStore.Stored;
@@ -28,6 +30,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -62,6 +65,18 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         record Locked() implements Phase {}
 
         record Active(RunningNode node) implements Phase {}
+    }
+
+    /** The keys of a cluster's first manager, and how it gets its state. */
+    private record FirstManager(
+            NodeCredentials credentials, @Nullable UnlockKey unlockKey, Starter starter) {
+        interface Factory {
+            FirstManager create() throws CredentialException;
+        }
+
+        interface Starter {
+            void start(RunningNode node) throws IOException, CredentialException;
+        }
     }
 
     /** A join attempt, which runs until it completes or the node is told to leave. */
@@ -239,35 +254,91 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     private String initCluster(InitRequest request) {
         InitRequest complete = withDataPathPort(request);
+        Setup setup = firstSetup(request.listenAddress(), request.advertiseAddress(), request.dataPathAddress());
+        return startFirstManager(setup, () -> {
+            ClusterBootstrap first =
+                    ClusterBootstrap.create(complete, settings.clock().instant(), random);
+            return new FirstManager(
+                    first.credentials(),
+                    first.unlockKey(),
+                    node -> node.startManager(new Start.Bootstrap(first.cluster())));
+        });
+    }
+
+    @Override
+    public String restore(RestoreRequest request) {
+        commands.lock();
+        try {
+            if (!request.dryRun() && !(phase instanceof Phase.Inactive)) {
+                throw new SwarmException(
+                        SwarmException.Kind.UNAVAILABLE,
+                        "this node is already part of a swarm; restore on another host, or first run \"docker swarm"
+                                + " leave --force\", which deletes this node's cluster state");
+            }
+            Setup setup = firstSetup(request.listenAddress(), request.advertiseAddress(), request.dataPathAddress());
+            if (request.dryRun()) {
+                return "";
+            }
+            return startFirstManager(setup, () -> {
+                settings.clock().notBefore(request.notBefore());
+                Instant now = settings.clock().instant();
+                ClusterTakeover first = ClusterTakeover.create(request.state().apply(now), now, random);
+                return new FirstManager(
+                        first.credentials(), first.unlockKey(), node -> node.startManagerWith(first.state()));
+            });
+        } finally {
+            commands.unlock();
+        }
+    }
+
+    @Override
+    public StateBackup backUp() throws IOException {
+        if (phase instanceof Phase.Active(RunningNode node)) {
+            Manager manager = node.manager();
+            if (manager != null) {
+                return node.backups().take(manager);
+            }
+        }
+        throw new IOException("this node is not a swarm manager");
+    }
+
+    @Override
+    public List<LocalBackups.Entry> localBackups() throws IOException {
+        return phase instanceof Phase.Active(RunningNode node) ? node.backups().listLocal() : List.of();
+    }
+
+    private Setup firstSetup(String listenAddress, String advertiseAddress, String dataPathAddress) {
         SwarmAddresses addresses = SwarmAddresses.ofHost();
-        HostPort listen = addresses.listen(request.listenAddress());
-        HostPort advertise =
-                addresses.advertise(request.advertiseAddress(), settings.defaultAdvertiseAddress(), listen);
+        HostPort listen = addresses.listen(listenAddress);
+        HostPort advertise = addresses.advertise(advertiseAddress, settings.defaultAdvertiseAddress(), listen);
         String dataPath = addresses
-                .dataPath(request.dataPathAddress())
+                .dataPath(dataPathAddress)
                 .map(InetAddress::getHostAddress)
                 .orElse("");
+        return new Setup(
+                listen.toString(), advertise.toString(), SwarmAddresses.isLocal(advertise.host()), dataPath, false);
+    }
+
+    /** Starts the first manager of a new or restored cluster. If that fails, the node is in no swarm. */
+    private String startFirstManager(Setup setup, FirstManager.Factory factory) {
         RunningNode node = null;
         boolean done = false;
         try {
             folder.delete();
             settings.clock().reset();
-            ClusterBootstrap first =
-                    ClusterBootstrap.create(complete, settings.clock().instant(), random);
+            FirstManager first = factory.create();
             folder.credentials().save(first.credentials(), first.unlockKey());
-            Setup setup = new Setup(
-                    listen.toString(), advertise.toString(), SwarmAddresses.isLocal(advertise.host()), dataPath, false);
             folder.saveSetup(setup);
             KnownManagers known = new KnownManagers(random);
             known.observe(
                     Peer.newBuilder()
                             .setNodeId(first.credentials().identity().nodeId())
-                            .setAddr(advertise.toString())
+                            .setAddr(setup.advertiseAddress())
                             .build(),
                     KnownManagers.WEIGHT_GOOD);
             node = new RunningNode(
                     this, settings, folder, rules, live(first.credentials(), first.unlockKey()), known, setup, false);
-            node.startManager(new Start.Bootstrap(first.cluster()));
+            first.starter().start(node);
             if (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
                 throw new SwarmException(
                         Kind.INTERNAL, "the first manager did not become ready within 20 s; see the daemon log");

@@ -4,6 +4,7 @@ import io.skep.agent.exec.TaskExecutor;
 import io.skep.common.NodeConditions;
 import io.skep.wire.GenericResource;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param lanNames the LAN DNS service; null if disabled
  * @param calls handles managers' requests for this node's containers
  * @param dockerDataRoot the data-root of a Docker Engine on this host that should reach the cluster's registry
+ * @param backupInterval the shortest time between a manager's local backups; zero disables them
  * @param conditions this node's conditions, which it reports to the managers
  */
 public record NodeSettings(
@@ -40,6 +42,7 @@ public record NodeSettings(
         @Nullable LanDnsService lanNames,
         NodeCallResponder calls,
         Optional<Path> dockerDataRoot,
+        Duration backupInterval,
         NodeConditions conditions,
         TrustedClock clock) {
     public NodeSettings {

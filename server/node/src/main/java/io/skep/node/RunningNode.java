@@ -31,15 +31,17 @@ import io.skep.network.kernel.NetlinkMonitor;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.node.SwarmAddresses.HostPort;
 import io.skep.node.SwarmDirectory.Setup;
+import io.skep.raft.RaftSettings;
 import io.skep.raft.RaftStorageException;
 import io.skep.raft.RaftStorageException.Reason;
 import io.skep.registry.ClusterRegistryClient;
 import io.skep.registry.RemoteRegistry;
+import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
+import io.skep.store.StateExport;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
-import io.skep.wire.EncryptionKey;
 import io.skep.wire.Node;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.NodeDescription;
@@ -98,6 +100,7 @@ final class RunningNode implements AutoCloseable {
     private final KnownManagers known;
     private final AddressFollower follower;
     private final NodeHealth health;
+    private final ManagerBackups backups;
     private final BlockingQueue<Boolean> addressChanges = new ArrayBlockingQueue<>(1);
     private final SecureRandom random = new SecureRandom();
     private final CompletableFuture<Void> registered = new CompletableFuture<>();
@@ -157,6 +160,7 @@ final class RunningNode implements AutoCloseable {
         this.credentials = credentials;
         this.known = known;
         this.setup = setup;
+        this.backups = new ManagerBackups(settings, credentials, folder.raft());
         this.health = new NodeHealth(settings.conditions());
         this.managerNames = folder.managerNames();
         this.follower = new AddressFollower(
@@ -203,6 +207,15 @@ final class RunningNode implements AutoCloseable {
             }
         });
         startBackgroundTask("node-manager-ready", () -> awaitManager(started));
+    }
+
+    /** Starts the manager as the only one of a cluster with the given state. */
+    void startManagerWith(ClusterState state) throws IOException, CredentialException {
+        credentials.change(current -> RaftKeys.withNewKey(current, random));
+        StateExport.seed(
+                new RaftSettings(nodeId(), location.advertise().toString(), folder.raft(), new RaftKeys(credentials)),
+                state);
+        startManager(new Start.ForceNewCluster());
     }
 
     /** Starts the manager of a node that was one before; what stands in the way is tried again later. */
@@ -262,7 +275,23 @@ final class RunningNode implements AutoCloseable {
         reconciler.start();
         startBackgroundTask("node-watch", () -> watch(started));
         startBackgroundTask("node-find-managers", this::findManagers);
+        if (backups.checkPeriod().isPositive()) {
+            startBackgroundTask("node-backups", this::writeLocalBackups);
+        }
         wakes.offer(true);
+    }
+
+    private void writeLocalBackups() throws InterruptedException {
+        while (!stop.await(backups.checkPeriod().toMillis(), TimeUnit.MILLISECONDS)) {
+            Manager now = manager;
+            if (now != null && managerReady) {
+                backups.writeIfDue(now);
+            }
+        }
+    }
+
+    ManagerBackups backups() {
+        return backups;
     }
 
     private TaskRunner taskRunner() {
@@ -464,6 +493,7 @@ final class RunningNode implements AutoCloseable {
             stop.countDown();
         }
         health.close();
+        backups.clearCondition();
         if (settings.lanNames() != null) {
             settings.lanNames().stop();
         }
@@ -561,16 +591,32 @@ final class RunningNode implements AutoCloseable {
 
     /** Searches for the managers while the agent has no session or the manager no leader. */
     private void findManagers() throws InterruptedException {
+        try (RestoreAnnouncements announcements =
+                new RestoreAnnouncements(credentials.current().identity().clusterId())) {
+            findManagers(announcements);
+        }
+    }
+
+    private void findManagers(RestoreAnnouncements announcements) throws InterruptedException {
         ManagerFinder finder = new ManagerFinder(credentials.tls());
         while (!stop.await(CHECK_PERIOD.toMillis(), TimeUnit.MILLISECONDS) && !removed) {
             Manager now = manager;
             if (now == null
                     ? health.isConnected() || !health.duplicate().isEmpty()
                     : now.leadership().leaderId() != null) {
+                announcements.close();
+                if (now != null) {
+                    announcements.send(
+                            now.localState(),
+                            location.advertise(),
+                            settings.clock().instant());
+                }
                 continue;
             }
             Set<String> addresses = new LinkedHashSet<>(settings.managerHints());
-            if (now != null) {
+            if (now == null) {
+                addresses.addAll(announcements.receive(location.listen().host()));
+            } else {
                 // What this node remembers may be newer than its log, or older: only who answers is believed.
                 known.all().forEach(peer -> addresses.add(peer.getAddr()));
             }
@@ -829,8 +875,11 @@ final class RunningNode implements AutoCloseable {
                 new FeatureLevelFile(settings.dataRoot()).raiseTo(FeatureLevel.inUse(now.localState()));
                 followUnlockKey(now);
             }
-        } else if (now != null) {
-            becomeWorker(now);
+        } else {
+            if (now != null) {
+                becomeWorker(now);
+            }
+            backups.delete();
         }
     }
 
@@ -893,15 +942,10 @@ final class RunningNode implements AutoCloseable {
             return;
         }
         long version = cluster.getMeta().getVersion().getIndex();
-        UnlockKey wanted = null;
-        for (EncryptionKey key : cluster.getUnlockKeysList()) {
-            if (key.getSubsystem().equals(ClusterBootstrap.UNLOCK_SUBSYSTEM)) {
-                wanted = new UnlockKey(key.getKey());
-            }
-        }
+        UnlockKey wanted = ClusterBootstrap.unlockKeyOf(cluster);
         if (version > credentials.current().keyEncryptionVersion()
                 && !Objects.equals(wanted, credentials.unlockKey())) {
-            credentials.lockWith(wanted, version);
+            backups.lockWith(wanted, version);
             LOG.info(
                     wanted == null
                             ? "autolock: disabled on this manager"

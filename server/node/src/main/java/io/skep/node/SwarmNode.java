@@ -1,15 +1,21 @@
 package io.skep.node;
 
+import io.skep.backup.state.LocalBackups;
+import io.skep.backup.state.StateBackup;
 import io.skep.common.NodeConditions;
 import io.skep.manager.ClusterAccess;
 import io.skep.registry.RegistryPeers;
 import io.skep.registry.RemoteRegistry;
+import io.skep.store.ClusterState;
 import io.skep.wire.Access;
 import io.skep.wire.ClusterSpec;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.Peer;
+import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +95,21 @@ public interface SwarmNode {
         }
     }
 
+    /**
+     * The parameters for a first manager that starts with an existing state.
+     *
+     * @param notBefore a time that has passed, in case this host's clock is behind
+     * @param state returns the state, without managers, for the current time
+     * @param dryRun whether only the addresses are checked
+     */
+    record RestoreRequest(
+            String listenAddress,
+            String advertiseAddress,
+            String dataPathAddress,
+            Instant notBefore,
+            Function<Instant, ClusterState> state,
+            boolean dryRun) {}
+
     Status status();
 
     /** Returns the current conditions of this node. */
@@ -125,6 +146,15 @@ public interface SwarmNode {
 
     /** Joins a cluster; returns when the node is part of it, fails after 20 s while the attempt goes on. */
     void join(JoinRequest request);
+
+    /** Makes this node the only manager of an existing cluster; returns the node ID, or nothing in a dry run. */
+    String restore(RestoreRequest request);
+
+    /** Returns a backup of this manager's cluster, also without a quorum. */
+    StateBackup backUp() throws IOException;
+
+    /** Lists this manager's rotating backups, newest first. */
+    List<LocalBackups.Entry> localBackups() throws IOException;
 
     void leave(boolean force);
 

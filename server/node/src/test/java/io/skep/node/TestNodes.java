@@ -57,12 +57,18 @@ final class TestNodes implements AutoCloseable {
     private final Map<Integer, NodeRunner> running = new TreeMap<>();
     private final Map<Integer, TrustedClock> clocks = new TreeMap<>();
     private final Map<Integer, Duration> clockOffsets = new ConcurrentHashMap<>();
+    private Duration backupInterval = Duration.ZERO;
 
     TestNodes(Path root) throws IOException {
         this.root = root;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
+    }
+
+    /** Enables local backups on the hosts that start from now on. */
+    void setBackupInterval(Duration interval) {
+        backupInterval = interval;
     }
 
     String address(int host) {
@@ -105,6 +111,7 @@ final class TestNodes implements AutoCloseable {
                 null,
                 (_, _, call) -> call.cancel("this node has no API", null),
                 Optional.empty(),
+                backupInterval,
                 conditions,
                 clock));
         node.start();

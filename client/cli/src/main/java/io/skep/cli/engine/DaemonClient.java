@@ -35,6 +35,7 @@ import picocli.CommandLine.Option;
 public final class DaemonClient {
     private static final JsonStream JSON =
             JsonStream.builder().serializeEmpty(true).build();
+    private static final String JSON_TYPE = "application/json";
     private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
     @Option(
@@ -71,7 +72,7 @@ public final class DaemonClient {
      * @throws RequestException when the answer is no document but a refusal, or there is none
      */
     public Map<?, ?> get(String path) throws IOException {
-        return send(HttpMethod.GET, path, Unpooled.EMPTY_BUFFER);
+        return document(send(HttpMethod.GET, path, Unpooled.EMPTY_BUFFER, JSON_TYPE));
     }
 
     /**
@@ -80,7 +81,17 @@ public final class DaemonClient {
      * @throws RequestException when the answer is no document but a refusal, or there is none
      */
     public Map<?, ?> post(String path, Map<String, ?> document) throws IOException {
-        return send(HttpMethod.POST, path, Unpooled.copiedBuffer(json(document), StandardCharsets.UTF_8));
+        return document(download(path, document));
+    }
+
+    /** Sends a document and returns the bytes of the response. */
+    public byte[] download(String path, Map<String, ?> document) throws IOException {
+        return send(HttpMethod.POST, path, Unpooled.copiedBuffer(json(document), StandardCharsets.UTF_8), JSON_TYPE);
+    }
+
+    /** Sends bytes and returns the document that comes back. */
+    public Map<?, ?> upload(String path, byte[] content) throws IOException {
+        return document(send(HttpMethod.POST, path, Unpooled.wrappedBuffer(content), "application/octet-stream"));
     }
 
     /** Returns a document as its text, on one line. */
@@ -90,14 +101,14 @@ public final class DaemonClient {
         return new String(writer.result(), StandardCharsets.UTF_8);
     }
 
-    private Map<?, ?> send(HttpMethod method, String path, ByteBuf content) throws IOException {
+    private byte[] send(HttpMethod method, String path, ByteBuf content, String type) throws IOException {
         EmbeddedChannel http = new EmbeddedChannel(new HttpClientCodec(), new HttpObjectAggregator(RESPONSE_BYTES_MAX));
         try {
             DefaultFullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, method, path, content);
             request.headers().set(HttpHeaderNames.HOST, "engine").set(HttpHeaderNames.CONNECTION, "close");
             if (content.isReadable()) {
                 request.headers()
-                        .set(HttpHeaderNames.CONTENT_TYPE, "application/json")
+                        .set(HttpHeaderNames.CONTENT_TYPE, type)
                         .set(HttpHeaderNames.CONTENT_LENGTH, content.readableBytes());
             }
             http.writeOutbound(request);
@@ -108,11 +119,12 @@ public final class DaemonClient {
                 throw new RequestException("the daemon closed the connection without a response");
             }
             int status = response.status().code();
-            Object body = body(response, status);
-            if (status == 200 && body instanceof Map<?, ?> document) {
-                return document;
+            byte[] body = ByteBufUtil.getBytes(response.content());
+            response.release();
+            if (status == 200) {
+                return body;
             }
-            if (body instanceof Map<?, ?> refusal && refusal.get("message") instanceof String message) {
+            if (parse(body, status) instanceof Map<?, ?> refusal && refusal.get("message") instanceof String message) {
                 throw new RequestException(
                         status == 404 && message.equals("page not found")
                                 ? "the daemon does not support this request: it is not Skep, or an older version"
@@ -124,13 +136,18 @@ public final class DaemonClient {
         }
     }
 
-    private static @Nullable Object body(FullHttpResponse response, int status) throws RequestException {
+    private static Map<?, ?> document(byte[] body) throws RequestException {
+        if (parse(body, 200) instanceof Map<?, ?> document) {
+            return document;
+        }
+        throw new RequestException("the daemon responded with status 200");
+    }
+
+    private static @Nullable Object parse(byte[] body, int status) throws RequestException {
         try {
-            return JsonTree.read(ByteBufUtil.getBytes(response.content()));
+            return JsonTree.read(body);
         } catch (IOException e) {
             throw new RequestException("the daemon responded with status " + status + " and invalid JSON");
-        } finally {
-            response.release();
         }
     }
 

@@ -44,6 +44,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A stalled leader (a paused VM, a long GC pause) has received no reports. It restarts the grace periods when it
  * detects that it has not run for {@link #STALLED_PERIODS} periods.
  *
+ * <p>After a restore from a backup, workers have until the cluster's {@code reconnect_until} to find the new manager.
+ *
  * <p>The tasks of a node that has been down for {@link #ORPHANED_AFTER} are orphaned. That timer restarts with each new
  * leader.
  */
@@ -60,6 +62,9 @@ public final class NodeLiveness implements Loop {
 
     /** Stands for the manager of a session that this leader has not heard of yet. */
     private static final String UNKNOWN_MANAGER = "";
+
+    /** Stands for the manager of a worker that has not reconnected since the cluster was restored. */
+    private static final String RESTORE = "(restore)";
 
     /**
      * One manager's report that a node is alive.
@@ -92,11 +97,15 @@ public final class NodeLiveness implements Loop {
         if (cluster != null) {
             setPeriod(cluster);
         }
+        Instant reconnectUntil = cluster == null ? Instant.EPOCH : ProtoTimes.instant(cluster.getReconnectUntil());
         for (Node node : state.nodes().values()) {
             if (isDown(node)) {
                 downSince.put(node.getId(), now);
             } else if (hasRegistered(node)) {
                 recordLease(node.getId(), UNKNOWN_MANAGER, newLease(now, FIRST_GRACE_PERIODS));
+                if (node.getStatus().getState() == NodeStatus.State.UNKNOWN && now.isBefore(reconnectUntil)) {
+                    recordLease(node.getId(), RESTORE, new Lease(now, reconnectUntil));
+                }
             }
         }
     }
@@ -271,7 +280,9 @@ public final class NodeLiveness implements Loop {
     }
 
     private void recordLease(String nodeId, String managerId, Lease lease) {
-        leases.computeIfAbsent(nodeId, id -> new HashMap<>()).put(managerId, lease);
+        Map<String, Lease> known = leases.computeIfAbsent(nodeId, id -> new HashMap<>());
+        known.remove(RESTORE);
+        known.put(managerId, lease);
         nextCheck = earlier(nextCheck, lease.doubtedAt());
     }
 

@@ -1,5 +1,7 @@
 package io.skep.api.auth;
 
+import io.skep.backup.state.LocalBackups;
+import io.skep.backup.state.StateBackup;
 import io.skep.common.NodeConditions;
 import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
@@ -7,6 +9,7 @@ import io.skep.node.SwarmNode;
 import io.skep.registry.RemoteRegistry;
 import io.skep.wire.Access;
 import io.skep.wire.ApiCaller;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +62,21 @@ public final class AuthorizedNode implements SwarmNode {
     @Override
     public void join(JoinRequest request) {
         node.join(request);
+    }
+
+    @Override
+    public String restore(RestoreRequest request) {
+        return node.restore(request);
+    }
+
+    @Override
+    public StateBackup backUp() throws IOException {
+        return node.backUp();
+    }
+
+    @Override
+    public List<LocalBackups.Entry> localBackups() throws IOException {
+        return node.localBackups();
     }
 
     @Override

@@ -1,0 +1,38 @@
+package io.skep.store;
+
+import io.skep.raft.RaftLogReplay;
+import io.skep.raft.RaftSeed;
+import io.skep.raft.RaftSettings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+
+/** Moves a whole cluster state out of one Raft cluster and into another, in the snapshot format. */
+public final class StateExport {
+    private StateExport() {}
+
+    public static void write(ClusterState state, OutputStream out) throws IOException {
+        SnapshotCodec.write(state, out);
+    }
+
+    public static ClusterState read(InputStream in) throws IOException {
+        return SnapshotCodec.read(in);
+    }
+
+    /** Creates the Raft directory of a manager that starts with this state, as a forced new cluster. */
+    public static void seed(RaftSettings settings, ClusterState state) throws IOException {
+        RaftSeed.write(settings, out -> SnapshotCodec.write(state, out));
+    }
+
+    /** Returns the state at the end of a running manager's log, whether or not that is committed. */
+    public static ClusterState replay(RaftSettings settings) throws IOException {
+        Store store = new Store();
+        RaftLogReplay.replay(settings, new RaftConsensus.Adapter(store));
+        return store.state();
+    }
+
+    /** Returns the same objects in a state whose version is higher by the given number of transactions. */
+    public static ClusterState skipVersions(ClusterState state, long count) {
+        return state.withVersion(state.version() + count);
+    }
+}

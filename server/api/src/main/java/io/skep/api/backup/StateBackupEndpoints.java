@@ -1,0 +1,122 @@
+package io.skep.api.backup;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.backup.age.AgeFile;
+import io.skep.backup.age.AgePublicKey;
+import io.skep.backup.state.LocalBackups;
+import io.skep.backup.state.RestorePlan;
+import io.skep.backup.state.RestoredCluster;
+import io.skep.backup.state.StateBackup;
+import io.skep.common.Times;
+import io.skep.manager.ClusterAccess;
+import io.skep.node.SwarmNode;
+import io.skep.store.ClusterState;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Backs up the cluster state and restores a cluster from it. A Skep extension, for administrators. */
+public final class StateBackupEndpoints {
+    private static final int RECIPIENTS_MAX = 100;
+    private static final Duration WORKER_TIMEOUT_DEFAULT = Duration.ofMinutes(10);
+    private static final Duration WORKER_TIMEOUT_MAX = Duration.ofDays(7);
+
+    private final SwarmNode node;
+    private final ClusterProvider clusterProvider;
+
+    public StateBackupEndpoints(SwarmNode node) {
+        this.node = node;
+        this.clusterProvider = new ClusterProvider(node);
+    }
+
+    public void addTo(Router router) {
+        router.add("POST", "/skep/backup/state", this::create);
+        router.add("GET", "/skep/backup/files", _ -> listFiles());
+        router.addStreamed("POST", "/skep/restore", this::restore);
+    }
+
+    private Reply create(Call call) {
+        List<String> keys = call.json().texts("Recipients");
+        if (keys.isEmpty() || keys.size() > RECIPIENTS_MAX) {
+            throw new ApiException(400, "Recipients must list 1 to " + RECIPIENTS_MAX + " age public keys");
+        }
+        List<AgePublicKey> recipients = new ArrayList<>();
+        try {
+            for (String key : keys) {
+                recipients.add(AgePublicKey.parse(key));
+            }
+        } catch (IOException e) {
+            throw new ApiException(400, String.valueOf(e.getMessage()));
+        }
+        // Explains why this node is not a manager.
+        var _ = clusterProvider.cluster();
+        try {
+            byte[] file = AgeFile.encrypt(node.backUp().encode(), recipients);
+            return new Reply.Buffered(200, "application/octet-stream", UnsafeByteOperations.unsafeWrap(file), Map.of());
+        } catch (IOException e) {
+            throw new ApiException(500, "failed to back up the cluster state: " + e.getMessage());
+        }
+    }
+
+    private Reply listFiles() throws IOException {
+        var _ = clusterProvider.cluster();
+        List<LocalBackups.Entry> files = node.localBackups();
+        return Reply.json(JsonOut.object(out -> out.array("Files", files, (item, file) -> {
+            item.text("Path", file.file().toString());
+            item.time("Time", Times.of(file.time()));
+        })));
+    }
+
+    private Reply restore(Call call) {
+        boolean dryRun = call.strictFlag("dryRun");
+        Duration workerTimeout = workerTimeout(call.query("waitSeconds"));
+        StateBackup backup;
+        try {
+            backup = StateBackup.decode(call.input());
+        } catch (IOException e) {
+            throw new ApiException(400, String.valueOf(e.getMessage()));
+        }
+        ClusterAccess cluster = node.cluster();
+        List<String> changes = RestorePlan.describe(
+                backup, cluster == null ? ClusterState.empty() : cluster.localState(), workerTimeout);
+        List<String> warnings = new ArrayList<>();
+        if (dryRun && !node.status().nodeId().isEmpty()) {
+            warnings.add("this node is part of a swarm; restore on another host, or leave the swarm first");
+        }
+        if (backup.cluster().getUnlockKeysCount() > 0) {
+            warnings.add(
+                    "the cluster is autolocked with the key from the time of the backup; after the restore, save the"
+                            + " key that \"docker swarm unlock-key\" prints");
+        }
+        String nodeId = node.restore(new SwarmNode.RestoreRequest(
+                call.query("listenAddr").isEmpty() ? "0.0.0.0" : call.query("listenAddr"),
+                call.query("advertiseAddr"),
+                call.query("dataPathAddr"),
+                backup.createdAt(),
+                now -> RestoredCluster.prepare(backup, workerTimeout, now),
+                dryRun));
+        return Reply.json(JsonOut.object(out -> {
+            out.textOrOmit("NodeID", nodeId);
+            out.texts("Changes", changes);
+            out.texts("Warnings", warnings);
+        }));
+    }
+
+    private static Duration workerTimeout(String seconds) {
+        if (seconds.isEmpty()) {
+            return WORKER_TIMEOUT_DEFAULT;
+        }
+        if (!seconds.matches("[0-9]{1,9}") || Long.parseLong(seconds) > WORKER_TIMEOUT_MAX.toSeconds()) {
+            throw new ApiException(400, "invalid time to wait for workers: expected 0 seconds to 7 days");
+        }
+        return Duration.ofSeconds(Long.parseLong(seconds));
+    }
+}

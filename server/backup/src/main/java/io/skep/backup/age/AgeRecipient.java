@@ -1,0 +1,9 @@
+package io.skep.backup.age;
+
+import java.io.IOException;
+
+/** A public key or passphrase that an age file is encrypted to. */
+public interface AgeRecipient {
+    /** Encrypts the key of one file. */
+    AgeStanza wrap(byte[] fileKey) throws IOException;
+}

@@ -1,0 +1,83 @@
+package io.skep.backup.state;
+
+import io.skep.certs.CredentialException;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.Times;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.StateExport;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.RootCA;
+import java.time.Duration;
+import java.time.Instant;
+
+/** Turns the state in a backup into the state that a new manager starts with. */
+public final class RestoredCluster {
+    /** More transactions than a leader commits in one second. */
+    private static final long VERSIONS_PER_SECOND = 10_000;
+
+    private static final Duration CLOCK_ERROR = Duration.ofHours(1);
+
+    private RestoredCluster() {}
+
+    /** Returns the CA that signs a cluster's node certificates, also during a root rotation. */
+    public static RootCertificateAuthority authority(Cluster cluster) throws CredentialException {
+        RootCA root = cluster.getRootCa();
+        RootCertificateAuthority current = RootCertificateAuthority.load(root.getCaCert(), root.getCaKey());
+        if (root.getRootRotation().getCaKey().isEmpty()) {
+            return current;
+        }
+        RootCertificateAuthority next = RootCertificateAuthority.load(
+                root.getRootRotation().getCaCert(), root.getRootRotation().getCaKey());
+        return current.rotatingTo(next, current.crossSign(next.trustRoot()));
+    }
+
+    /**
+     * Returns the state without any manager.
+     *
+     * <p>Former managers become workers that are down. Workers keep their tasks, but get no new ones until they
+     * reconnect. The version skips all that the lost cluster can have used since, so that no version number ever stands
+     * for two different specs.
+     *
+     * @param workerTimeout how long workers have to reconnect before they are marked down
+     */
+    public static ClusterState prepare(StateBackup backup, Duration workerTimeout, Instant now) {
+        Duration lost = Duration.between(backup.createdAt(), now).abs().plus(CLOCK_ERROR);
+        Transaction transaction =
+                new Transaction(StateExport.skipVersions(backup.state(), lost.toSeconds() * VERSIONS_PER_SECOND), now);
+        for (Node node : backup.state().nodes().values()) {
+            Node.Builder worker = node.toBuilder().setRole(NodeRole.WORKER).clearManagerStatus();
+            worker.getSpecBuilder().setDesiredRole(NodeRole.WORKER);
+            // Conditions describe a time that is over; a node that reconnects reports its own again.
+            if (node.hasDescription()) {
+                worker.getDescriptionBuilder().clearConditions();
+            }
+            if (isAwaited(node, workerTimeout)) {
+                worker.getStatusBuilder()
+                        .setState(NodeStatus.State.UNKNOWN)
+                        .setMessage("not reconnected since the restore");
+            } else {
+                worker.getStatusBuilder().setState(NodeStatus.State.DOWN).setMessage("lost before the restore");
+            }
+            transaction.put(Kind.NODE, worker.build());
+        }
+        transaction.put(
+                Kind.CLUSTER,
+                backup.cluster().toBuilder()
+                        .setReconnectUntil(Times.of(now.plus(workerTimeout)))
+                        .build());
+        return transaction.commit();
+    }
+
+    /** Whether a node of the backup keeps its tasks while the new manager waits for it. */
+    static boolean isAwaited(Node node, Duration workerTimeout) {
+        return workerTimeout.isPositive()
+                && node.getRole() == NodeRole.WORKER
+                && node.hasDescription()
+                && node.getStatus().getState() != NodeStatus.State.DOWN;
+    }
+}

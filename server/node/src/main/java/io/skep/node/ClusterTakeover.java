@@ -1,0 +1,60 @@
+package io.skep.node;
+
+import com.google.protobuf.ByteString;
+import io.skep.backup.state.RestoredCluster;
+import io.skep.certs.CredentialException;
+import io.skep.certs.Identifiers;
+import io.skep.certs.swarm.CertificateRequest;
+import io.skep.certs.swarm.NodeCredentials;
+import io.skep.certs.swarm.NodeIdentity;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.certs.swarm.UnlockKey;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NodeSpec;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first manager of a cluster whose state exists already. It gets a new node ID, because it has none of the former
+ * managers' containers and volumes.
+ *
+ * @param credentials the manager's credentials, signed by the cluster's CA
+ * @param unlockKey the cluster's autolock key, or null
+ * @param state the given state and the manager's node
+ */
+record ClusterTakeover(
+        NodeCredentials credentials, @Nullable UnlockKey unlockKey, ClusterState state) {
+    static ClusterTakeover create(ClusterState state, Instant now, SecureRandom random) throws CredentialException {
+        Cluster cluster = Objects.requireNonNull(state.cluster());
+        RootCertificateAuthority authority = RestoredCluster.authority(cluster);
+        NodeIdentity identity = new NodeIdentity(Identifiers.next(random), NodeRole.MANAGER, cluster.getId());
+        CertificateRequest request = CertificateRequest.generate();
+        ByteString chain = authority.sign(
+                request.pem(),
+                identity,
+                ProtoTimes.duration(cluster.getSpec().getCaConfig().getNodeCertExpiry()),
+                now);
+        Transaction transaction = new Transaction(state, now);
+        transaction.put(
+                Kind.NODE,
+                ClusterBootstrap.managerNode(
+                        identity, request, chain, cluster.getVXLANUDPPort(), NodeSpec.Availability.ACTIVE));
+        return new ClusterTakeover(
+                NodeCredentials.accept(authority.trustRoot(), chain, request, now),
+                ClusterBootstrap.unlockKeyOf(cluster),
+                transaction.commit());
+    }
+
+    /** Without the keys and secrets. */
+    @Override
+    public String toString() {
+        return "ClusterTakeover[" + credentials + "]";
+    }
+}

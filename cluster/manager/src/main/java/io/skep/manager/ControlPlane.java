@@ -235,11 +235,6 @@ public final class ControlPlane implements AutoCloseable {
                 .build());
     }
 
-    /** Returns the ids of the nodes that hold a session here. */
-    public List<String> liveNodes() {
-        return dispatcher.liveNodes();
-    }
-
     /** Streams log lines as {@link ClusterAccess#subscribeLogs} says. */
     CompletableFuture<AutoCloseable> subscribeLogs(
             LogSelector selector,

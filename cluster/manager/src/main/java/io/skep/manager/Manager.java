@@ -258,14 +258,6 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 : peers.leaderClock().skew();
     }
 
-    /**
-     * Completes when this manager stops: normally after close, exceptionally after a Raft failure, which requires a
-     * restart.
-     */
-    public CompletableFuture<Void> stopped() {
-        return consensus.stopped();
-    }
-
     /** Returns the hosts that this manager has rejected lately as copies of a node. */
     public List<NodeCondition> duplicateNodes() {
         return plane.duplicateNodes();

@@ -40,11 +40,6 @@ final class RaftConfiguration {
         return members.get(nodeId);
     }
 
-    boolean isVoter(String nodeId) {
-        RaftMember member = members.get(nodeId);
-        return member != null && member.getVoter();
-    }
-
     /** Returns whether a node is a voter with this incarnation. */
     boolean isVoter(String nodeId, long incarnation) {
         RaftMember member = members.get(nodeId);

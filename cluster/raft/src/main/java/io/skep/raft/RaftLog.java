@@ -21,7 +21,6 @@ final class RaftLog {
     private long startTerm;
     private final List<RaftEntry> entries = new ArrayList<>();
     private final NavigableMap<Long, RaftConfiguration> memberships = new TreeMap<>();
-    private long bytes;
 
     /**
      * Makes a log.
@@ -34,7 +33,6 @@ final class RaftLog {
         memberships.put(snapshotIndex, membership);
         for (RaftEntry entry : entries) {
             this.entries.add(entry);
-            bytes += entry.getSerializedSize();
             if (entry.getIndex() > snapshotIndex) {
                 trackMembership(entry);
             }
@@ -92,17 +90,12 @@ final class RaftLog {
                     "entry " + entry.getIndex() + " cannot follow entry " + lastIndex() + " of the log");
         }
         entries.add(entry);
-        bytes += entry.getSerializedSize();
         trackMembership(entry);
     }
 
     /** Deletes the entry at an index and all later ones. */
     void truncate(long from) {
-        List<RaftEntry> tail = entries.subList((int) (from - startIndex - 1), entries.size());
-        for (RaftEntry entry : tail) {
-            bytes -= entry.getSerializedSize();
-        }
-        tail.clear();
+        entries.subList((int) (from - startIndex - 1), entries.size()).clear();
         memberships.tailMap(from, true).clear();
     }
 
@@ -112,11 +105,7 @@ final class RaftLog {
             return;
         }
         long term = term(upTo);
-        List<RaftEntry> head = entries.subList(0, (int) (upTo - startIndex));
-        for (RaftEntry entry : head) {
-            bytes -= entry.getSerializedSize();
-        }
-        head.clear();
+        entries.subList(0, (int) (upTo - startIndex)).clear();
         startIndex = upTo;
         startTerm = term;
         Long inForce = memberships.floorKey(upTo);
@@ -129,7 +118,6 @@ final class RaftLog {
     void reset(long index, long term, RaftConfiguration membership) {
         entries.clear();
         memberships.clear();
-        bytes = 0;
         startIndex = index;
         startTerm = term;
         memberships.put(index, membership);
@@ -142,10 +130,6 @@ final class RaftLog {
             total += entry(index).getSerializedSize();
         }
         return total;
-    }
-
-    long bytes() {
-        return bytes;
     }
 
     /** Returns the newest membership, which is in force though it may not be committed yet. */

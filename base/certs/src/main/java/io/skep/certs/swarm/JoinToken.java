@@ -2,8 +2,6 @@ package io.skep.certs.swarm;
 
 import io.skep.certs.CredentialException;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.util.random.RandomGenerator;
 
 /**
@@ -89,12 +87,6 @@ public record JoinToken(String digest, String secret, int version, boolean fips)
     /** Whether a root that was offered is the one this token was made for. */
     public boolean matches(TrustRoot root) {
         return digest.equals(encode(root.sha256(), DIGEST_LENGTH));
-    }
-
-    /** Compares a stored token with the text that somebody presents, in a time that does not depend on the texts. */
-    public static boolean constantTimeEquals(String stored, String presented) {
-        return MessageDigest.isEqual(
-                stored.getBytes(StandardCharsets.UTF_8), presented.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The text form. Secret: for the one who asked only, never for a log. */

@@ -255,11 +255,6 @@ public final class CallerPermissions {
                 .matches();
     }
 
-    /** Returns the rules that give the caller something, in the words of {@code skep access ls}. */
-    public List<AccessRule> rules() {
-        return rules;
-    }
-
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof CallerPermissions rights

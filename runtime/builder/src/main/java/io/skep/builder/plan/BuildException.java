@@ -1,6 +1,5 @@
 package io.skep.builder.plan;
 
-import io.skep.builder.dockerfile.DockerfileException;
 import io.skep.builder.dockerfile.LineRange;
 
 /** A build failure, with the Dockerfile lines of the instruction that failed. */
@@ -22,13 +21,6 @@ public final class BuildException extends RuntimeException {
         this.lines = lines;
         this.exitCode = exitCode;
         this.command = command;
-    }
-
-    BuildException(DockerfileException cause) {
-        super(cause.message(), cause);
-        this.lines = cause.lines();
-        this.exitCode = 0;
-        this.command = "";
     }
 
     public LineRange lines() {

@@ -21,14 +21,6 @@ public sealed interface ImageDocument {
     /** What this refers to. */
     List<ContentDescriptor> children();
 
-    /** The kind to call it by when it does not say itself. */
-    default String mediaType() {
-        return switch (this) {
-            case Manifest manifest -> MediaTypes.OCI_MANIFEST;
-            case Index index -> MediaTypes.OCI_INDEX;
-        };
-    }
-
     /** An image manifest: the configuration, and the layers from the bottom up. */
     record Manifest(ContentDescriptor config, List<ContentDescriptor> layers) implements ImageDocument {
         public Manifest {

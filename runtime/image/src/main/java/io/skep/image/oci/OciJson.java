@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,11 +127,6 @@ public final class OciJson {
     /** Returns an object, an empty one when it is absent. */
     public OciJson object(String name) throws IOException {
         return new OciJson(asObject(name, fields.get(name)));
-    }
-
-    /** Returns an object if it is there. */
-    public Optional<OciJson> optional(String name) throws IOException {
-        return has(name) ? Optional.of(object(name)) : Optional.empty();
     }
 
     /** Returns the objects of a list. */

@@ -143,10 +143,6 @@ final class OverlayLinks implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    OverlayNetwork network() {
-        return network;
-    }
-
     /**
      * Connects a container's namespace with the network.
      *

@@ -142,10 +142,6 @@ public final class SimulatedConsensus implements Consensus {
         return disk.term;
     }
 
-    long applied() {
-        return applied;
-    }
-
     /** Returns how many callers wait for something. */
     public int waiting() {
         return proposals.size() + readings.size() + waitings.size() + changes.size();

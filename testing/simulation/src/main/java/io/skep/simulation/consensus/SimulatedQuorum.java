@@ -102,11 +102,6 @@ public final class SimulatedQuorum {
         live.remove(consensus.selfId(), consensus);
     }
 
-    @Nullable
-    SimulatedConsensus live(String nodeId) {
-        return live.get(nodeId);
-    }
-
     /** Returns the manager that leads in the newest term, if there is one. */
     @Nullable
     public SimulatedConsensus leader() {

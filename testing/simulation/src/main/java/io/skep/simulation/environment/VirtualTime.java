@@ -1,6 +1,5 @@
 package io.skep.simulation.environment;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.PriorityQueue;
@@ -60,10 +59,6 @@ public final class VirtualTime {
 
     Instant instant() {
         return START.plusNanos(now);
-    }
-
-    Event after(Duration delay, Runnable what) {
-        return afterNanos(delay.toNanos(), what);
     }
 
     public Event afterNanos(long delayNanos, Runnable what) {

@@ -43,6 +43,7 @@ import io.skep.wire.LogSelector;
 import io.skep.wire.LogSubscriptionOptions;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
+import io.skep.wire.Peer;
 import io.skep.wire.SubscribeLogsMessage;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -234,6 +235,11 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         consensus.onMembers(refresh);
         refresh.run();
         store.watch(events::committed);
+    }
+
+    /** Passes on the managers that this node's agent knows, through which this manager can rejoin the Raft cluster. */
+    public void setReportedManagers(List<Peer> reported) {
+        plane.setReportedManagers(reported);
     }
 
     /** Returns the node id of this manager. */

@@ -1008,6 +1008,10 @@ final class RunningNode implements AutoCloseable {
                 HostReport.checkSubnets(message.getNode(), settings.conditions());
             }
             registry.updateSettings(message.getRegistry());
+            Manager local = manager;
+            if (local != null) {
+                local.setReportedManagers(known.all());
+            }
             saveManagers();
             saveManagerNames(message.getManagerNamesList());
             // A manager has the rules in its state, and one of an older version does not know of any.

@@ -256,14 +256,15 @@ public final class RestartSupervisor implements Loop {
 
     /**
      * A rollback gives each slot one new try, and the restart policy applies to the tasks of that try. These include an
-     * up-to-date task that was still running when the rollback started.
+     * up-to-date task that was still desired when the rollback started; shutting it down was its last change.
      */
     private static boolean belongsToRollback(ClusterState state, Service service, Task task) {
         Instant startedAt = ProtoTimes.instant(service.getUpdateStatus().getStartedAt());
         return !TaskFreshness.isDirty(state, service, task)
                 && (!TaskStates.createdAt(task).isBefore(startedAt)
                         || (TaskStates.terminatedOnItsOwn(task)
-                                && TaskStates.statusTime(task).isAfter(startedAt)));
+                                && ProtoTimes.instant(task.getMeta().getUpdatedAt())
+                                        .isAfter(startedAt)));
     }
 
     /**

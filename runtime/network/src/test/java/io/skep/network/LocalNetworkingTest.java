@@ -3,6 +3,7 @@ package io.skep.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.TextFormat;
 import io.skep.common.EngineException;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateNetwork;
@@ -690,5 +691,79 @@ final class LocalNetworkingTest {
         engine.restart(NetworkSettings.DEFAULT);
         assertThat(address(run("three", HostConfig.getDefaultInstance()), "bridge"))
                 .isEqualTo("172.24.0.2");
+    }
+
+    @Test
+    void rejectsInvalidContainerSettings() {
+        engine.networks().create(network("shop").build());
+        Map.of(
+                        "host_config {extra_hosts: 'name'}", "bad format for add-host",
+                        "host_config {dns: 'name'}", "invalid DNS server: name",
+                        "config {exposed_ports: '80/icmp'}", "unknown protocol",
+                        "config {exposed_ports: '90-80/tcp'}", "invalid port specification",
+                        "host_config {network_mode: 'container:web' publish_all_ports: true}", "conflicting options",
+                        "host_config {network_mode: 'none'} endpoints {key: 'shop' value {}}",
+                                "private (none) or host mode",
+                        "endpoints {key: 'bridge' value {aliases: 'web'}}",
+                                "only for containers in user defined networks",
+                        "endpoints {key: 'bridge' value {ipam_config {ipv4_address: '172.24.0.9'}}}",
+                                "user defined networks only",
+                        "endpoints {key: 'shop' value {mac_address: '02:42'}}", "invalid MAC address")
+                .forEach((record, message) -> assertThatThrownBy(
+                                () -> engine.create(TextFormat.parse(record, ContainerRecord.class).toBuilder()))
+                        .isInstanceOfSatisfying(
+                                EngineException.class,
+                                e -> assertThat(e.kind()).isEqualTo(EngineException.Kind.INVALID))
+                        .hasMessageContaining(message));
+    }
+
+    @Test
+    void publishesPortRangesAndExposedPorts() throws Exception {
+        ContainerRecord.Builder record = ContainerRecord.newBuilder()
+                .setName("web")
+                .setHostConfig(publishing("bridge", "79-81/tcp", "9079-9081").toBuilder()
+                        .setPublishAllPorts(true));
+        record.getConfigBuilder().addExposedPorts("53/udp");
+        TestContainer web = engine.create(record);
+        web.start();
+        web.serve();
+        assertThat(web.record().getPortsMap()).containsOnlyKeys("79/tcp", "80/tcp", "81/tcp", "53/udp");
+        assertThat(web.record().getPortsOrThrow("81/tcp").getBindings(0).getHostPort())
+                .isEqualTo("9081");
+        assertThat(fetch(outside, HOST_ADDRESS, 9080)).isEqualTo("web");
+    }
+
+    @Test
+    void linkAliasResolvesOnlyInTheLinkingContainer() throws Exception {
+        engine.networks().create(network("shop").build());
+        TestContainer db = run("db", mode("shop"));
+        TestContainer web = engine.create(ContainerRecord.newBuilder()
+                .setName("web")
+                .setHostConfig(mode("shop"))
+                .putEndpoints(
+                        "shop",
+                        EndpointSettings.newBuilder().addLinks("db:database").build()));
+        web.start();
+        assertThat(in(web.namespace(), "busybox", "nslookup", "database", "127.0.0.11"))
+                .contains(address(db, "shop"));
+        assertThat(in(db.namespace(), "busybox", "nslookup", "database", "127.0.0.11"))
+                .doesNotContain(address(db, "shop"));
+    }
+
+    @Test
+    void sharesTheNamespaceOfARunningContainer() throws Exception {
+        TestContainer web = run("web", HostConfig.getDefaultInstance());
+        run("agent", mode("host"));
+        for (String reference : List.of("web", web.id(), web.id().substring(0, 4))) {
+            assertThat(run("sidecar", mode("container:" + reference)).record().getSandboxKey())
+                    .isEqualTo(web.record().getSandboxKey());
+        }
+        assertThat(run("sidecar", mode("container:agent")).record().getSandboxKey())
+                .isEqualTo("/proc/1/ns/net");
+        web.stop();
+        assertRejected(
+                EngineException.Kind.CONFLICT,
+                "non running container: web",
+                () -> run("sidecar", mode("container:web")));
     }
 }

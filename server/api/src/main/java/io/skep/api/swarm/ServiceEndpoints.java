@@ -127,7 +127,6 @@ public final class ServiceEndpoints {
 
     private Reply create(Call call) {
         ServiceSpec read = ServiceJson.readSpec(call.json(), call.version());
-        ServiceTemplateValidator.check(read);
         ServiceSpec spec = withAuth(withNetworkIds(read), call.header(REGISTRY_AUTH));
         CommandResult result = clusterProvider.execute(command ->
                 command.setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
@@ -145,9 +144,6 @@ public final class ServiceEndpoints {
             case "previous" -> UpdateServiceRequest.Rollback.PREVIOUS;
             default -> throw new ApiException(400, "unrecognized rollback option " + call.query("rollback"));
         };
-        if (rollback == UpdateServiceRequest.Rollback.NONE) {
-            ServiceTemplateValidator.check(read);
-        }
         Service current = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
         String auth = call.header(REGISTRY_AUTH);
         ServiceSpec wanted = withNetworkIds(read);

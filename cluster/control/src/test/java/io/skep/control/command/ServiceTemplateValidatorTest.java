@@ -1,4 +1,4 @@
-package io.skep.api.swarm;
+package io.skep.control.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;

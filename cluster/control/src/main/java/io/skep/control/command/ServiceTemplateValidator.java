@@ -1,4 +1,4 @@
-package io.skep.api.swarm;
+package io.skep.control.command;
 
 import io.skep.common.EngineException;
 import io.skep.common.Template;

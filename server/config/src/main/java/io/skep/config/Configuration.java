@@ -1,5 +1,6 @@
 package io.skep.config;
 
+import io.skep.common.HostAndPort;
 import io.skep.common.RegistrySettings;
 import io.skep.common.Subnet;
 import io.skep.engine.record.HostConfig;
@@ -37,7 +38,7 @@ public record Configuration(
         Lan lan,
         Log log,
         String auditSyslog,
-        Optional<Endpoint> metricsAddress,
+        Optional<HostAndPort> metricsAddress,
         Optional<Duration> shutdownTimeout,
         Engine engine) {
 
@@ -94,7 +95,7 @@ public record Configuration(
     public record Swarm(
             String defaultAdvertiseAddress,
             String advertiseAddress,
-            List<Endpoint> managers,
+            List<HostAndPort> managers,
             Optional<Path> dockerDataRoot,
             Duration backupInterval) {
         public Swarm {
@@ -160,16 +161,4 @@ public record Configuration(
      * @param level the effective level, including the effect of {@code debug}
      */
     public record Log(LogLevel level, LogFormat format) {}
-
-    /**
-     * A host and port.
-     *
-     * @param address a host name, or an IP address without brackets
-     */
-    public record Endpoint(String address, int port) {
-        @Override
-        public String toString() {
-            return (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
-        }
-    }
 }

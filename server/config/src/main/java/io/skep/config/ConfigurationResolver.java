@@ -2,9 +2,9 @@ package io.skep.config;
 
 import io.skep.common.ApiVersion;
 import io.skep.common.ByteSizes;
+import io.skep.common.HostAndPort;
 import io.skep.common.RegistrySettings;
 import io.skep.common.Subnet;
-import io.skep.config.Configuration.Endpoint;
 import io.skep.config.Configuration.LogFormat;
 import io.skep.config.Configuration.LogLevel;
 import io.skep.config.Configuration.TlsMode;
@@ -608,13 +608,13 @@ final class ConfigurationResolver {
         }
     }
 
-    private Optional<Endpoint> metricsAddress() {
+    private Optional<HostAndPort> metricsAddress() {
         RawSetting address = single(ConfigKey.METRICS_ADDR, "", DEFAULT);
         if (address.text().isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(convert(ConfigKey.METRICS_ADDR, address, text -> {
-            Endpoint endpoint = endpoint(text, -1);
+            HostAndPort endpoint = endpoint(text, -1);
             if (endpoint.port() < 0) {
                 throw new IllegalArgumentException("expected HOST:PORT");
             }
@@ -682,23 +682,10 @@ final class ConfigurationResolver {
         return NetworkSettings.Pool.of(base, Integer.parseInt(size));
     }
 
-    private static Endpoint endpoint(String text, int defaultPort) {
+    private static HostAndPort endpoint(String text, int defaultPort) {
         String bracketed =
                 text.chars().filter(c -> c == ':').count() > 1 && !text.startsWith("[") ? "[" + text + "]" : text;
-        URI uri;
-        try {
-            uri = URI.create("tcp://" + (bracketed.startsWith(":") ? "0.0.0.0" + bracketed : bracketed));
-        } catch (IllegalArgumentException _) {
-            throw new IllegalArgumentException("expected HOST:PORT, with an IPv6 address in brackets");
-        }
-        String host = uri.getHost();
-        boolean more = !String.valueOf(uri.getRawPath()).isEmpty() || uri.getUserInfo() != null;
-        if (host == null || more || uri.getPort() > 65535) {
-            throw new IllegalArgumentException(
-                    "expected HOST:PORT, with an IPv6 address in brackets and a port up to 65535");
-        }
-        String address = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
-        return new Endpoint(address, uri.getPort() < 0 ? defaultPort : uri.getPort());
+        return TcpAddresses.parse(bracketed.startsWith(":") ? "0.0.0.0" + bracketed : bracketed, defaultPort);
     }
 
     private List<RawSetting> all(ConfigKey key) {
@@ -731,7 +718,7 @@ final class ConfigurationResolver {
 
     /** Shows hosts and endpoints in their canonical form, the rest as it was written. */
     private static <T> String shown(T value, List<RawSetting> written, Map<String, T> known) {
-        if (value instanceof ListenHost || value instanceof Endpoint) {
+        if (value instanceof ListenHost || value instanceof HostAndPort) {
             return value.toString();
         }
         return written.stream()

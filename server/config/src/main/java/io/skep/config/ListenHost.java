@@ -1,7 +1,7 @@
 package io.skep.config;
 
+import io.skep.common.HostAndPort;
 import java.net.InetAddress;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
@@ -35,7 +35,7 @@ public sealed interface ListenHost {
 
         @Override
         public String toString() {
-            return "tcp://" + (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
+            return "tcp://" + new HostAndPort(address, port);
         }
     }
 
@@ -95,22 +95,12 @@ public sealed interface ListenHost {
         if (rest.indexOf('/') >= 0 || rest.indexOf('@') >= 0) {
             throw new IllegalArgumentException("expected only HOST:PORT after tcp://");
         }
-        URI uri;
-        try {
-            uri = URI.create("tcp://" + (rest.isEmpty() || rest.startsWith(":") ? "localhost" + rest : rest));
-        } catch (IllegalArgumentException _) {
-            throw new IllegalArgumentException("expected HOST:PORT, with an IPv6 address in brackets");
-        }
-        String host = uri.getHost();
-        if (host == null || uri.getPort() > 65535) {
-            throw new IllegalArgumentException(
-                    "expected HOST:PORT, with an IPv6 address in brackets and a port up to 65535");
-        }
-        String address = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+        HostAndPort parsed = TcpAddresses.parse(rest.isEmpty() || rest.startsWith(":") ? "localhost" + rest : rest, defaultPort);
+        String address = parsed.host();
         if (Tcp.ADDRESS_LITERAL.matcher(address).matches() && !isAddress(address)) {
             throw new IllegalArgumentException("invalid IP address \"" + address + "\"");
         }
-        return new Tcp(address, uri.getPort() < 0 ? defaultPort : uri.getPort());
+        return new Tcp(address, parsed.port());
     }
 
     private static boolean isAddress(String literal) {

@@ -3,9 +3,9 @@ package io.skep.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.HostAndPort;
 import io.skep.common.RegistrySettings;
 import io.skep.common.Subnet;
-import io.skep.config.Configuration.Endpoint;
 import io.skep.config.Configuration.LogFormat;
 import io.skep.config.Configuration.LogLevel;
 import io.skep.config.Configuration.TlsMode;
@@ -148,15 +148,15 @@ class ConfigurationTest {
                     "eth1",
                     "10.0.0.9",
                     List.of(
-                            new Endpoint("10.0.0.1", 2377),
-                            new Endpoint("manager.example", 2400),
-                            new Endpoint("fd00::1", 2377)),
+                            new HostAndPort("10.0.0.1", 2377),
+                            new HostAndPort("manager.example", 2400),
+                            new HostAndPort("fd00::1", 2377)),
                     Optional.of(Path.of("/var/lib/docker")),
                     Duration.ofMinutes(10)),
             new Configuration.Lan("home", List.of(Subnet.parse("203.0.113.9/32"), Subnet.parse("2001:db8::/64"))),
             new Configuration.Log(LogLevel.DEBUG, LogFormat.JSON),
             "udp://logs.example:514",
-            Optional.of(new Endpoint("127.0.0.1", 9323)),
+            Optional.of(new HostAndPort("127.0.0.1", 9323)),
             Optional.of(Duration.ofSeconds(30)),
             new Configuration.Engine(
                     false,

@@ -6,6 +6,7 @@ import io.skep.api.NodeCallHandler;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.backend.EngineInfo;
 import io.skep.common.EngineException;
+import io.skep.common.HostAndPort;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.config.Configuration;
@@ -223,7 +224,7 @@ final class Daemon {
                 withoutExecutor,
                 swarm.defaultAdvertiseAddress(),
                 swarm.advertiseAddress(),
-                swarm.managers().stream().map(Configuration.Endpoint::toString).toList(),
+                swarm.managers().stream().map(HostAndPort::toString).toList(),
                 lanNames(),
                 new NodeCallHandler(engine)::handle,
                 swarm.dockerDataRoot(),

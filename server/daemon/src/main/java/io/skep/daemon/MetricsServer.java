@@ -5,7 +5,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import io.skep.config.Configuration.Endpoint;
+import io.skep.common.HostAndPort;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
@@ -39,10 +39,10 @@ final class MetricsServer implements AutoCloseable {
         this.server = server;
     }
 
-    static MetricsServer serve(Endpoint address, BuildVersion version, SwarmNode node) throws StartException {
+    static MetricsServer serve(HostAndPort address, BuildVersion version, SwarmNode node) throws StartException {
         HttpServer server;
         try {
-            server = HttpServer.create(new InetSocketAddress(address.address(), address.port()), 0);
+            server = HttpServer.create(new InetSocketAddress(address.host(), address.port()), 0);
         } catch (IOException | IllegalArgumentException e) {
             throw new StartException("failed to listen on metrics-addr " + address + ": " + e.getMessage(), e);
         }

@@ -1,6 +1,5 @@
 package io.skep.api.system;
 
-import com.google.protobuf.Timestamp;
 import io.skep.api.backend.EngineInfo;
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.backend.HostPlatform;
@@ -10,6 +9,7 @@ import io.skep.api.http.Router;
 import io.skep.api.json.ClusterJson;
 import io.skep.common.ApiVersion;
 import io.skep.common.RegistrySettings;
+import io.skep.common.Times;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineDescription;
 import io.skep.engine.container.Container;
@@ -156,10 +156,7 @@ public final class SystemEndpoints {
         out.number("NGoroutines", HostMachine.threadCount());
         out.time(
                 "SystemTime",
-                Timestamp.newBuilder()
-                        .setSeconds(now.getEpochSecond())
-                        .setNanos(now.getNano())
-                        .build());
+                Times.of(now));
         out.text("LoggingDriver", described == null ? "none" : described.logDriver());
         out.text("CgroupDriver", described == null ? "none" : "cgroupfs");
         if (described != null) {

@@ -47,6 +47,7 @@ final class ServiceValidation {
      * @throws CommandException for the first thing that is wrong
      */
     static void check(ServiceSpec spec) {
+        ServiceTemplateValidator.check(spec);
         NameValidation.requireName(spec.getAnnotations());
         checkTask(spec.getTask());
         checkMode(spec);

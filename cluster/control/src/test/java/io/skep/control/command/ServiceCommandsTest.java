@@ -94,6 +94,9 @@ class ServiceCommandsTest {
                 refused(
                         "TaskSpec: missing runtime",
                         spec -> spec.getTaskBuilder().clearContainer()),
+                refused(
+                        "expanding hostname failed: template: can't evaluate field Name in .Name",
+                        spec -> spec.getTaskBuilder().getContainerBuilder().setHostname("{{.Name}}")),
                 refused("ContainerSpec: image reference must be provided", spec -> image(spec, "")),
                 refused("ContainerSpec: \"a b\" is not a valid repository/tag", spec -> image(spec, "a b")),
                 refused(

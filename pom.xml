@@ -19,6 +19,7 @@
     <module>base/common</module>
     <module>base/linux</module>
     <module>base/certs</module>
+    <module>base/http</module>
     <module>cluster/raft</module>
     <module>cluster/store</module>
     <module>cluster/control</module>
@@ -118,6 +119,11 @@
       <dependency>
         <groupId>io.skep</groupId>
         <artifactId>certs</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>http</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

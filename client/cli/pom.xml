@@ -39,6 +39,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>dashboard</artifactId>
     </dependency>
     <dependency>

@@ -1,5 +1,6 @@
 package io.skep.dashboard;
 
+import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -14,7 +14,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpVersion;
 import io.skep.common.JsonTree;
-import io.skep.dashboard.EngineConnection;
+import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package io.skep.cli.engine;
 
-import io.skep.dashboard.EngineConnection;
+import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,4 +1,4 @@
-package io.skep.dashboard;
+package io.skep.http;
 
 import java.io.IOException;
 import java.io.InputStream;

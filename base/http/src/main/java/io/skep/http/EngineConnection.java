@@ -6,7 +6,7 @@ import java.io.OutputStream;
 
 /** A raw connection to the daemon's API. */
 public interface EngineConnection extends AutoCloseable {
-    /** Opens connections to the daemon with the credentials of the dashboard's user. */
+    /** Opens connections to the daemon with the credentials of the user. */
     @FunctionalInterface
     interface Dialer {
         EngineConnection dial() throws IOException;
@@ -16,7 +16,7 @@ public interface EngineConnection extends AutoCloseable {
 
     OutputStream output();
 
-    /** Whether the other side has not ended it yet, as far as is known. */
+    /** Returns whether the peer has not closed it yet, as far as is known. */
     boolean isOpen();
 
     /** Returns why there is no engine at the other end, once the input has ended without a byte. */

@@ -21,6 +21,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.skep.http.ApiExchange;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -251,7 +252,7 @@ final class BrowserConnection implements Runnable {
                 return true;
             }
             return proxy(answer);
-        } catch (EngineConnectionPool.UnreachableException e) {
+        } catch (ApiExchange.UnreachableException e) {
             send(text(502, String.valueOf(e.getMessage())));
             return !socket;
         } finally {

@@ -1,20 +1,15 @@
 package io.skep.dashboard;
 
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.FullHttpRequest;
-import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponse;
-import io.netty.handler.codec.http.HttpUtil;
-import io.netty.handler.codec.http.LastHttpContent;
+import io.skep.http.ApiExchange;
+import io.skep.http.ApiExchange.UnreachableException;
 import io.skep.http.EngineConnection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -41,38 +36,26 @@ final class EngineConnectionPool implements AutoCloseable {
         this.dialer = dialer;
     }
 
-    /** Signals that the daemon did not respond. The message is shown to the user. */
-    static final class UnreachableException extends IOException {
-        private static final long serialVersionUID = 1;
-
-        UnreachableException(String message) {
-            super(message);
-        }
-    }
-
     /**
-     * Sends a request and returns its answer, as far as its head.
+     * Sends a request and reads the head of its response.
      *
      * @throws UnreachableException if there is none
      */
     Response send(FullHttpRequest request) throws IOException {
         if (request.method().equals(HttpMethod.GET)) {
             for (EngineConnection used = idle(); used != null; used = idle()) {
-                Response answer = new Response(used);
                 try {
-                    answer.begin(request);
-                    return answer;
-                } catch (UnreachableException e) {
-                    answer.close();
+                    return new Response(used, ApiExchange.send(used, request));
+                } catch (UnreachableException _) {
+                    used.close();
                 }
             }
         }
-        Response answer = new Response(dialer.dial());
+        EngineConnection connection = dialer.dial();
         try {
-            answer.begin(request);
-            return answer;
-        } catch (IOException e) {
-            answer.close();
+            return new Response(connection, ApiExchange.send(connection, request));
+        } catch (UnreachableException e) {
+            connection.close();
             throw e;
         }
     }
@@ -91,20 +74,20 @@ final class EngineConnectionPool implements AutoCloseable {
     }
 
     private synchronized @Nullable EngineConnection idle() {
-        for (EngineConnection line = idle.pollLast(); line != null; line = idle.pollLast()) {
-            if (line.isOpen()) {
-                return line;
+        for (EngineConnection connection = idle.pollLast(); connection != null; connection = idle.pollLast()) {
+            if (connection.isOpen()) {
+                return connection;
             }
-            line.close();
+            connection.close();
         }
         return null;
     }
 
-    private synchronized void release(EngineConnection line) {
+    private synchronized void release(EngineConnection connection) {
         if (closed || idle.size() >= IDLE_MAX) {
-            line.close();
+            connection.close();
         } else {
-            idle.addLast(line);
+            idle.addLast(connection);
         }
     }
 
@@ -117,72 +100,31 @@ final class EngineConnectionPool implements AutoCloseable {
 
     /** A streaming response from the daemon. Read by one thread; any thread may close it. */
     final class Response implements AutoCloseable {
-        private final EngineConnection line;
-        private final EmbeddedChannel http = new EmbeddedChannel(new HttpClientCodec());
-        private final byte[] buffer = new byte[1 << 15];
-        private @Nullable HttpResponse head;
-        private boolean complete;
+        private final EngineConnection connection;
+        private final ApiExchange exchange;
         private boolean kept;
 
-        private Response(EngineConnection line) {
-            this.line = line;
-        }
-
-        private void begin(FullHttpRequest request) throws IOException {
-            try {
-                http.writeOutbound(request.retainedDuplicate());
-                for (ByteBuf bytes = http.readOutbound(); bytes != null; bytes = http.readOutbound()) {
-                    line.output().write(ByteBufUtil.getBytes(bytes));
-                    bytes.release();
-                }
-                line.output().flush();
-            } catch (IOException e) {
-                throw new UnreachableException(errorOutput());
-            }
-            if (!(next() instanceof HttpResponse response)
-                    || response.decoderResult().isFailure()) {
-                throw new UnreachableException(errorOutput());
-            }
-            head = response;
-        }
-
-        private String errorOutput() {
-            String complaint = line.errorOutput();
-            return complaint.isEmpty() ? "no response from the daemon" : complaint;
+        private Response(EngineConnection connection, ApiExchange exchange) {
+            this.connection = connection;
+            this.exchange = exchange;
         }
 
         HttpResponse head() {
-            if (head == null) {
-                throw new IllegalStateException("no request was sent");
-            }
-            return head;
+            return exchange.head();
         }
 
         /** Returns the next part, or null at the end. */
         @Nullable
-        Object next() throws IOException {
-            Object part = http.readInbound();
-            while (part == null && !complete) {
-                int count = read(line.input());
-                if (count < 0) {
-                    complete = true;
-                    http.finish();
-                } else {
-                    http.writeInbound(Unpooled.copiedBuffer(buffer, 0, count));
-                }
-                part = http.readInbound();
-            }
-            if (part instanceof LastHttpContent && head != null && head.status().code() != 101) {
-                if (!complete && HttpUtil.isKeepAlive(head)) {
-                    returnToPool();
-                }
-                complete = true;
+        Object next() {
+            Object part = exchange.next();
+            if (part != null && exchange.isReusable()) {
+                returnToPool();
             }
             return part;
         }
 
         /** Reads the body of an error response for display, truncated after {@value #ERROR_BYTES_MAX} bytes. */
-        String errorBody() throws IOException {
+        String errorBody() {
             ByteArrayOutputStream body = new ByteArrayOutputStream();
             while (body.size() < ERROR_BYTES_MAX && next() instanceof HttpContent part) {
                 body.writeBytes(ByteBufUtil.getBytes(part.content()));
@@ -193,27 +135,20 @@ final class EngineConnectionPool implements AutoCloseable {
 
         /** Returns the connection to the pool; closing this response no longer closes it. */
         private synchronized void returnToPool() {
-            release(line);
-            kept = true;
-        }
-
-        /** A line that was closed meanwhile is one that has ended. */
-        private int read(InputStream input) {
-            try {
-                return input.read(buffer);
-            } catch (IOException e) {
-                return -1;
+            if (!kept) {
+                release(connection);
+                kept = true;
             }
         }
 
         EngineConnection connection() {
-            return line;
+            return connection;
         }
 
         @Override
         public synchronized void close() {
             if (!kept) {
-                line.close();
+                connection.close();
             }
         }
     }

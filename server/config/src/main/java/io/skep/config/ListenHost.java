@@ -95,7 +95,8 @@ public sealed interface ListenHost {
         if (rest.indexOf('/') >= 0 || rest.indexOf('@') >= 0) {
             throw new IllegalArgumentException("expected only HOST:PORT after tcp://");
         }
-        HostAndPort parsed = TcpAddresses.parse(rest.isEmpty() || rest.startsWith(":") ? "localhost" + rest : rest, defaultPort);
+        HostAndPort parsed =
+                TcpAddresses.parse(rest.isEmpty() || rest.startsWith(":") ? "localhost" + rest : rest, defaultPort);
         String address = parsed.host();
         if (Tcp.ADDRESS_LITERAL.matcher(address).matches() && !isAddress(address)) {
             throw new IllegalArgumentException("invalid IP address \"" + address + "\"");

@@ -5,13 +5,13 @@ import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;
 import io.skep.config.HostEnvironment;
 import io.skep.config.LoadedConfiguration;
+import io.skep.http.ApiExchange;
+import io.skep.http.EngineConnection;
+import io.skep.http.SocketEngineConnection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,6 +47,7 @@ final class Training {
     private static final String SERVICE = """
             {"Name": "trained", "TaskTemplate": {"ContainerSpec": {"Image": "127.0.0.1:1/image:1"}}, "Mode": {"Replicated": {"Replicas": 1}}}""";
 
+    private static final int RESPONSE_BYTES_MAX = 1 << 20;
     private static final Path BUSYBOX = Path.of("/bin/busybox");
 
     /** What follows is the name of its network. */
@@ -135,23 +136,12 @@ final class Training {
     }
 
     private void request(String method, String path, String type, byte[] body) {
-        try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
-            String request = method + " " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
-                    + "Content-Type: " + type + "\r\nContent-Length: " + body.length + "\r\n\r\n";
-            channel.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.US_ASCII)));
-            ByteBuffer rest = ByteBuffer.wrap(body);
-            while (rest.hasRemaining()) {
-                channel.write(rest);
-            }
-            ByteBuffer buffer = ByteBuffer.allocate(8192);
-            StringBuilder answer = new StringBuilder();
-            while (channel.read(buffer.clear()) >= 0) {
-                answer.append(StandardCharsets.US_ASCII.decode(buffer.flip()));
-            }
-            System.out.println(method + " " + path + ": "
-                    + answer.toString().lines().findFirst().orElse("no response"));
+        try (EngineConnection connection = SocketEngineConnection.open(socket)) {
+            ApiExchange exchange = ApiExchange.send(connection, method, path, type, body);
+            var _ = exchange.readBody(RESPONSE_BYTES_MAX);
+            System.out.println(method + " " + path + ": " + exchange.head().status());
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            System.out.println(method + " " + path + ": " + e.getMessage());
         }
     }
 }

@@ -5,19 +5,13 @@ import io.avaje.json.mapper.JsonMapper;
 import io.skep.certs.CredentialException;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
-import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
+import io.skep.http.ApiExchange;
+import io.skep.http.EngineConnection;
+import io.skep.http.SocketEngineConnection;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.StandardProtocolFamily;
 import java.net.URI;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -25,7 +19,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import javax.net.ssl.KeyManager;
@@ -33,12 +26,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A minimal Docker API client that times each call on one persistent connection. It supports only as much HTTP as the
- * engines use. Not thread-safe.
- */
+/** Calls the Docker API on one persistent connection, and times each call. Not thread-safe. */
 final class TimedApiClient implements AutoCloseable {
     private static final String VERSION = "/v1.41";
+    private static final int RESPONSE_BYTES_MAX = 1 << 30;
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
     /**
@@ -70,9 +61,7 @@ final class TimedApiClient implements AutoCloseable {
 
     private final Target target;
     private final Map<String, Latencies> latencies = new TreeMap<>();
-    private @Nullable AutoCloseable connection;
-    private @Nullable InputStream in;
-    private @Nullable OutputStream out;
+    private @Nullable EngineConnection connection;
 
     TimedApiClient(Target target) {
         this.target = target;
@@ -125,9 +114,6 @@ final class TimedApiClient implements AutoCloseable {
     private byte[] call(String name, String method, String path, byte @Nullable [] body) throws LoadException {
         long begin = System.nanoTime();
         try {
-            if (connection == null) {
-                connect();
-            }
             byte[] answer = exchange(method, path, body);
             latencies.computeIfAbsent(name, key -> new Latencies()).add(System.nanoTime() - begin);
             return answer;
@@ -137,22 +123,20 @@ final class TimedApiClient implements AutoCloseable {
         }
     }
 
-    private void connect() throws IOException, LoadException {
+    private EngineConnection connect() throws IOException, LoadException {
         if (target.uri().getScheme().equals("unix")) {
-            SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
-            connection = channel;
-            channel.connect(UnixDomainSocketAddress.of(target.uri().getPath()));
-            in = new BufferedInputStream(Channels.newInputStream(channel), 1 << 16);
-            out = Channels.newOutputStream(channel);
-            return;
+            return SocketEngineConnection.open(Path.of(target.uri().getPath()));
         }
         Socket socket = target.certificates() == null ? new Socket() : tls(target.certificates());
-        connection = socket;
-        socket.setTcpNoDelay(true);
-        socket.connect(
-                new InetSocketAddress(target.uri().getHost(), target.uri().getPort()));
-        in = new BufferedInputStream(socket.getInputStream(), 1 << 16);
-        out = socket.getOutputStream();
+        try {
+            socket.setTcpNoDelay(true);
+            socket.connect(
+                    new InetSocketAddress(target.uri().getHost(), target.uri().getPort()));
+            return SocketEngineConnection.of(socket);
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
     }
 
     private Socket tls(Path folder) throws IOException, LoadException {
@@ -173,97 +157,26 @@ final class TimedApiClient implements AutoCloseable {
     }
 
     private byte[] exchange(String method, String path, byte @Nullable [] body) throws IOException, LoadException {
-        if (in == null || out == null) {
-            throw new IOException("not connected");
+        if (connection == null) {
+            connection = connect();
         }
-        StringBuilder head =
-                new StringBuilder().append(method + " " + VERSION + path + " HTTP/1.1\r\nHost: docker\r\n");
-        if (body != null) {
-            head.append("Content-Type: application/json\r\nContent-Length: " + body.length + "\r\n");
-        }
-        head.append("\r\n");
-        ByteArrayOutputStream request = new ByteArrayOutputStream();
-        request.writeBytes(head.toString().getBytes(StandardCharsets.US_ASCII));
-        if (body != null) {
-            request.writeBytes(body);
-        }
-        out.write(request.toByteArray());
-        out.flush();
-        String[] status = line(in).split(" ", 3);
-        if (status.length < 2 || !status[0].startsWith("HTTP/1.")) {
-            throw new IOException("the response is not HTTP");
-        }
-        int code = Integer.parseInt(status[1]);
-        long length = -1;
-        boolean chunked = false;
-        for (String header = line(in); !header.isEmpty(); header = line(in)) {
-            String lower = header.toLowerCase(Locale.ROOT);
-            if (lower.startsWith("content-length:")) {
-                length = Long.parseLong(lower.substring(15).strip());
-            } else if (lower.startsWith("transfer-encoding:")) {
-                chunked = lower.contains("chunked");
-            }
-        }
-        byte[] answer;
-        if (chunked) {
-            answer = chunks(in);
-        } else if (code == 204 || code == 304 || length == 0) {
-            answer = new byte[0];
-        } else if (length > 0) {
-            answer = in.readNBytes((int) length);
-        } else {
-            answer = in.readAllBytes();
+        ApiExchange exchange = ApiExchange.send(
+                connection, method, VERSION + path, "application/json", body == null ? new byte[0] : body);
+        byte[] response = exchange.readBody(RESPONSE_BYTES_MAX);
+        if (!exchange.isReusable()) {
             close();
         }
-        if (code >= 400) {
-            throw new LoadException(method + " " + path + " returned status " + code + ": "
-                    + new String(answer, StandardCharsets.UTF_8).strip());
+        if (exchange.status() >= 400) {
+            throw new LoadException(method + " " + path + " returned status " + exchange.status() + ": "
+                    + new String(response, StandardCharsets.UTF_8).strip());
         }
-        return answer;
-    }
-
-    private static byte[] chunks(InputStream in) throws IOException {
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        while (true) {
-            String size = line(in);
-            int extension = size.indexOf(';');
-            int length = Integer.parseInt((extension < 0 ? size : size.substring(0, extension)).strip(), 16);
-            if (length == 0) {
-                while (!line(in).isEmpty()) {
-                    // Trailers say nothing here.
-                }
-                return all.toByteArray();
-            }
-            all.writeBytes(in.readNBytes(length));
-            line(in);
-        }
-    }
-
-    private static String line(InputStream in) throws IOException {
-        StringBuilder line = new StringBuilder();
-        while (true) {
-            int c = in.read();
-            if (c < 0) {
-                throw new EOFException("connection closed");
-            }
-            if (c == '\n') {
-                return line.toString();
-            }
-            if (c != '\r') {
-                line.append((char) c);
-            }
-        }
+        return response;
     }
 
     @Override
     public void close() {
         if (connection != null) {
-            try {
-                connection.close();
-            } catch (Exception e) {
-                // Nothing depends on the end of a connection that nobody uses any more.
-                connection = null;
-            }
+            connection.close();
             connection = null;
         }
     }

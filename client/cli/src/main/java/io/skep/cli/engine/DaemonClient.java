@@ -2,27 +2,14 @@ package io.skep.cli.engine;
 
 import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.handler.codec.http.DefaultFullHttpRequest;
-import io.netty.handler.codec.http.FullHttpResponse;
-import io.netty.handler.codec.http.HttpClientCodec;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpMethod;
-import io.netty.handler.codec.http.HttpObjectAggregator;
-import io.netty.handler.codec.http.HttpVersion;
 import io.skep.common.JsonTree;
+import io.skep.http.ApiExchange;
 import io.skep.http.EngineConnection;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -72,7 +59,7 @@ public final class DaemonClient {
      * @throws RequestException when the answer is no document but a refusal, or there is none
      */
     public Map<?, ?> get(String path) throws IOException {
-        return document(send(HttpMethod.GET, path, Unpooled.EMPTY_BUFFER, JSON_TYPE));
+        return document(send("GET", path, new byte[0], JSON_TYPE));
     }
 
     /**
@@ -86,12 +73,12 @@ public final class DaemonClient {
 
     /** Sends a document and returns the bytes of the response. */
     public byte[] download(String path, Map<String, ?> document) throws IOException {
-        return send(HttpMethod.POST, path, Unpooled.copiedBuffer(json(document), StandardCharsets.UTF_8), JSON_TYPE);
+        return send("POST", path, json(document).getBytes(StandardCharsets.UTF_8), JSON_TYPE);
     }
 
     /** Sends bytes and returns the document that comes back. */
     public Map<?, ?> upload(String path, byte[] content) throws IOException {
-        return document(send(HttpMethod.POST, path, Unpooled.wrappedBuffer(content), "application/octet-stream"));
+        return document(send("POST", path, content, "application/octet-stream"));
     }
 
     /** Returns a document as its text, on one line. */
@@ -101,26 +88,11 @@ public final class DaemonClient {
         return new String(writer.result(), StandardCharsets.UTF_8);
     }
 
-    private byte[] send(HttpMethod method, String path, ByteBuf content, String type) throws IOException {
-        EmbeddedChannel http = new EmbeddedChannel(new HttpClientCodec(), new HttpObjectAggregator(RESPONSE_BYTES_MAX));
-        try {
-            DefaultFullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, method, path, content);
-            request.headers().set(HttpHeaderNames.HOST, "engine").set(HttpHeaderNames.CONNECTION, "close");
-            if (content.isReadable()) {
-                request.headers()
-                        .set(HttpHeaderNames.CONTENT_TYPE, type)
-                        .set(HttpHeaderNames.CONTENT_LENGTH, content.readableBytes());
-            }
-            http.writeOutbound(request);
-            exchange(http);
-            http.finish();
-            FullHttpResponse response = http.readInbound();
-            if (response == null) {
-                throw new RequestException("the daemon closed the connection without a response");
-            }
-            int status = response.status().code();
-            byte[] body = ByteBufUtil.getBytes(response.content());
-            response.release();
+    private byte[] send(String method, String path, byte[] content, String type) throws IOException {
+        try (EngineConnection connection = connect()) {
+            ApiExchange exchange = ApiExchange.send(connection, method, path, type, content);
+            int status = exchange.status();
+            byte[] body = exchange.readBody(RESPONSE_BYTES_MAX);
             if (status == 200) {
                 return body;
             }
@@ -131,8 +103,8 @@ public final class DaemonClient {
                                 : message);
             }
             throw new RequestException("the daemon responded with status " + status);
-        } finally {
-            http.finishAndReleaseAll();
+        } catch (ApiExchange.UnreachableException e) {
+            throw new RequestException(String.valueOf(e.getMessage()));
         }
     }
 
@@ -148,45 +120,6 @@ public final class DaemonClient {
             return JsonTree.read(body);
         } catch (IOException e) {
             throw new RequestException("the daemon responded with status " + status + " and invalid JSON");
-        }
-    }
-
-    /** Writes the request and reads the response until the connection closes. */
-    private void exchange(EmbeddedChannel http) throws IOException {
-        Process docker = dial();
-        try (OutputStream to = docker.getOutputStream();
-                InputStream from = docker.getInputStream()) {
-            CompletableFuture<String> complaint = CompletableFuture.supplyAsync(() -> {
-                try {
-                    return new String(docker.getErrorStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-                } catch (IOException e) {
-                    return "";
-                }
-            });
-            boolean answered = false;
-            try {
-                for (ByteBuf bytes = http.readOutbound(); bytes != null; bytes = http.readOutbound()) {
-                    to.write(ByteBufUtil.getBytes(bytes));
-                    bytes.release();
-                }
-                to.flush();
-                byte[] buffer = new byte[1 << 16];
-                for (int read = from.read(buffer); read >= 0; read = from.read(buffer)) {
-                    answered = true;
-                    http.writeInbound(Unpooled.copiedBuffer(buffer, 0, read));
-                }
-            } catch (IOException e) {
-                if (answered) {
-                    throw e;
-                }
-                // What docker says about it is better.
-            }
-            if (!answered) {
-                String message = complaint.join();
-                throw new RequestException(message.isEmpty() ? "no response from the daemon" : message);
-            }
-        } finally {
-            docker.destroy();
         }
     }
 

@@ -154,9 +154,7 @@ public final class SystemEndpoints {
         out.number("NFd", HostMachine.openDescriptorCount());
         out.flag("OomKillDisable", described != null && !described.unifiedCgroups());
         out.number("NGoroutines", HostMachine.threadCount());
-        out.time(
-                "SystemTime",
-                Times.of(now));
+        out.time("SystemTime", Times.of(now));
         out.text("LoggingDriver", described == null ? "none" : described.logDriver());
         out.text("CgroupDriver", described == null ? "none" : "cgroupfs");
         if (described != null) {

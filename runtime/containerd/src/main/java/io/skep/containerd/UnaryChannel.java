@@ -32,9 +32,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The standard gRPC client passes each call through an event loop, with a hundred objects and several hundred
  * methods. A container start makes a dozen calls, and most hosts start a handful of containers and then none for days,
- * so that code is never JIT-compiled: it took nearly half of the engine's CPU time for a start. Here a call writes to a
- * socket and reads from it. A connection carries one call at a time, and at most {@value #IDLE_MAX} idle connections
- * are pooled.
+ * so that code is never JIT-compiled. Here a call writes to a socket and reads from it. A connection carries one call
+ * at a time, and at most {@value #IDLE_MAX} idle connections are pooled.
+ *
+ * <p>This saves 11 % of the CPU time of a container start with crun (190 ms instead of 212), and 12 % with runc (223 ms
+ * instead of 254), counting skepd, containerd, the shim and the runtime. The figures are means of the first 12
+ * {@code docker run -d} of four new daemons each, with the AOT cache, alternating with the standard client on a busy
+ * two-core host. Below 5 %, this class would not be worth its code.
  *
  * <p>The fallback channel takes wait-for-ready calls (including those that last as long as a container), streaming
  * calls, and requests that exceed the flow-control window of a connection.

@@ -48,6 +48,7 @@ public final class Main implements Runnable {
                 .addSubcommand(NetCommand.commandLine(terminal))
                 .addSubcommand(RegistryCommand.commandLine(terminal))
                 .addSubcommand(new RestoreCommand(terminal))
+                .addSubcommand(VolumeCommand.commandLine(terminal))
                 .addSubcommand(new WhyCommand(terminal))
                 .addSubcommand(new DashboardCommand(terminal, System.in))
                 .addSubcommand("up", ofScript("Start a local multi-node cluster on this host."))

@@ -38,6 +38,8 @@ import io.skep.api.system.NetworkCheckEndpoints;
 import io.skep.api.system.SystemEndpoints;
 import io.skep.api.system.UnsupportedEndpoints;
 import io.skep.api.system.WhyEndpoints;
+import io.skep.api.volume.ClusterVolumeEndpoints;
+import io.skep.api.volume.VolumeSurveyor;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.engine.Engine;
@@ -47,6 +49,7 @@ import io.skep.registry.RegistryTable;
 import io.skep.registry.RemoteRegistry;
 import io.skep.wire.ApiCaller;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +59,9 @@ public final class Routes {
 
     public static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers) {
         EngineProvider engineProvider = new EngineProvider(containers);
-        Router router = of(engine, node, events, engineProvider, engineProvider);
+        VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
+        Router router = of(engine, node, events, engineProvider, engineProvider, surveyor);
+        new ClusterVolumeEndpoints(new ClusterProvider(node), surveyor, () -> true).addTo(router);
         new RegistryEndpoints(node, node, engineProvider, RegistryPermissions.ALL).addTo(router);
         new RegistryAdminEndpoints(new ClusterProvider(node), node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
@@ -69,11 +74,14 @@ public final class Routes {
     public static Router of(
             EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, ApiCaller caller) {
         EngineProvider engineProvider = new EngineProvider(containers);
+        BooleanSupplier isAdministrator =
+                () -> CallerPermissions.of(node.access(), caller).isAdministrator();
         // What the engine knows of networks is more than those who are no administrators may see.
-        EngineProvider networks = new EngineProvider(
-                containers, () -> CallerPermissions.of(node.access(), caller).isAdministrator());
+        EngineProvider networks = new EngineProvider(containers, isAdministrator);
         SwarmNode seen = new AuthorizedNode(node, caller);
-        Router router = of(engine, seen, events, networks, engineProvider);
+        VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
+        Router router = of(engine, seen, events, networks, engineProvider, surveyor);
+        new ClusterVolumeEndpoints(new ClusterProvider(seen), surveyor, isAdministrator).addTo(router);
         new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node::access, caller))
                 .addTo(router);
         // Copies are counted on all managers, also on those that the caller does not see.
@@ -124,7 +132,8 @@ public final class Routes {
             SwarmNode node,
             EventBuffer events,
             EngineProvider networks,
-            EngineProvider engineProvider) {
+            EngineProvider engineProvider,
+            VolumeSurveyor surveyor) {
         Router router = new Router();
         ClusterProvider clusterProvider = new ClusterProvider(node);
         new SystemEndpoints(engine, node, events, engineProvider).addTo(router);
@@ -132,7 +141,7 @@ public final class Routes {
         new SwarmEndpoints(clusterProvider, node).addTo(router);
         new StateBackupEndpoints(node).addTo(router);
         new NodeEndpoints(clusterProvider).addTo(router);
-        new ServiceEndpoints(clusterProvider).addTo(router);
+        new ServiceEndpoints(clusterProvider, surveyor).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);
         new ServiceLogEndpoints(clusterProvider).addTo(router);
         new AccessEndpoints(clusterProvider, new AuditLog(engine.auditFile())).addTo(router);
@@ -142,7 +151,7 @@ public final class Routes {
         new SwarmContainerList(clusterProvider, node, engineProvider).addTo(router);
         new ContainerEndpoints(engineProvider).addTo(router);
         addContainers(router, engineProvider);
-        new VolumeEndpoints(engineProvider).addTo(router);
+        new VolumeEndpoints(engineProvider, node).addTo(router);
         new ImageEndpoints(engineProvider).addTo(router);
         new BuildEndpoints(engineProvider, new ClusterBuildNodes(node)).addTo(router);
         UnsupportedEndpoints.addTo(router);

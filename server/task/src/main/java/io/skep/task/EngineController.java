@@ -149,7 +149,13 @@ final class EngineController implements TaskController {
 
     @Override
     public void update(Task changed) {
+        boolean pinned = !changed.getVolumeClaimsList().equals(task.getVolumeClaimsList());
         task = changed;
+        if (pinned && container != null) {
+            Thread.ofVirtual()
+                    .name("task-mark-" + taskId)
+                    .start(() -> executor.volumes().markRunning(changed));
+        }
     }
 
     // ---- what they do
@@ -163,8 +169,11 @@ final class EngineController implements TaskController {
         }
         TaskContainer wanted = TaskContainer.of(task, executor.node());
         requireMountSources(wanted.create().getHostConfig(), cancellation);
+        executor.volumes().require(task);
         String failure = pull(wanted, cancellation);
         cancellation.check();
+        // A pull can take minutes.
+        executor.volumes().require(task);
         List<Mount> files = executor.files().write(task, executor.node());
         CreateContainer create = wanted.create();
         if (!files.isEmpty()) {
@@ -222,6 +231,7 @@ final class EngineController implements TaskController {
         Container found = require();
         if (found.record().getState().getStatus() == ContainerStatus.CREATED) {
             requireMountSources(found.record().getHostConfig(), cancellation);
+            executor.volumes().mark(task);
             cancellation.check();
             executor.files().write(task, executor.node());
             executor.networkConfigurer().apply();
@@ -264,6 +274,7 @@ final class EngineController implements TaskController {
 
     private void awaitNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         Container found = require();
+        executor.volumes().markRunning(task);
         announce(found);
         awaitChange(found, cancellation, state -> !isRunning(state) || isUnhealthy(state));
         ContainerState state = found.record().getState();

@@ -14,6 +14,7 @@ import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.ContainerStatus;
+import io.skep.engine.volume.Volumes;
 import io.skep.image.ImagePeers;
 import io.skep.network.Networks;
 import io.skep.wire.Config;
@@ -45,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final Supplier<Containers> containers;
     private final TaskNetworks networks;
+    private final TaskVolumes volumes;
     private final ContainerAttachments attachments;
     private final NodeNetworkConfigurer networkConfigurer;
     private final TaskImages images;
@@ -73,6 +75,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this(
                 engine::containers,
                 engine::networks,
+                engine::volumes,
                 engine.events(),
                 pull(engine),
                 engine::volumeDrivers,
@@ -97,6 +100,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     EngineExecutor(
             Supplier<Containers> containers,
             Supplier<Networks> networks,
+            Supplier<Volumes> volumes,
             EngineEvents events,
             TaskImages images,
             Supplier<List<String>> volumeDrivers,
@@ -107,6 +111,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.networks = new TaskNetworks(networks, containers);
         this.attachments = new ContainerAttachments(containers);
         this.networkConfigurer = new NodeNetworkConfigurer(networks, attachments);
+        this.volumes = new TaskVolumes(volumes);
         this.images = images;
         this.volumeDrivers = volumeDrivers;
         this.peers = peers;
@@ -213,6 +218,10 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     TaskNetworks networks() {
         return networks;
+    }
+
+    TaskVolumes volumes() {
+        return volumes;
     }
 
     TaskImages images() {

@@ -84,6 +84,7 @@ final class EngineExecutorTest {
             executor = new EngineExecutor(
                     engine::containers,
                     () -> networks,
+                    engine::volumes,
                     engine.listeners,
                     this::pull,
                     () -> List.of("local"),

@@ -81,6 +81,15 @@ public final class DaemonClient {
         return document(send("POST", path, content, "application/octet-stream"));
     }
 
+    /**
+     * Deletes an object and returns the response.
+     *
+     * @throws RequestException if the daemon rejects the request or is unreachable
+     */
+    public Map<?, ?> delete(String path) throws IOException {
+        return document(send("DELETE", path, new byte[0], JSON_TYPE));
+    }
+
     /** Returns a document as its text, on one line. */
     public static String json(Map<?, ?> document) {
         BytesJsonWriter writer = JSON.bufferedWriterAsBytes();

@@ -227,6 +227,10 @@ public final class TestEngine implements AutoCloseable {
                 .bytes();
     }
 
+    public Volumes volumes() {
+        return instance.volumes;
+    }
+
     public Containers containers() {
         return instance.containers;
     }

@@ -65,6 +65,9 @@ final class RoutePermissions {
                 "GET /containers/{id}/stats",
                 "POST /containers/{id}/wait",
                 "GET /skep/conditions",
+                "GET /skep/volume-policy",
+                "GET /skep/volumes",
+                "GET /skep/volumes/{name}",
                 "GET /skep/why/{name...}");
         put(
                 Permission.OPERATE,
@@ -133,6 +136,10 @@ final class RoutePermissions {
                 "POST /skep/restore",
                 "GET /skep/network/check",
                 "POST /skep/network/rotate-keys",
+                "POST /skep/volume-policy",
+                "DELETE /skep/volumes/{name}",
+                "POST /skep/volumes/{name}/adopt",
+                "POST /skep/volumes/{name}/release",
                 "GET /system/df",
                 "GET /swarm",
                 "POST /swarm/init",

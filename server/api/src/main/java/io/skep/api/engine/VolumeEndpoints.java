@@ -10,7 +10,9 @@ import io.skep.api.http.Router;
 import io.skep.api.json.RecordJson;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
+import io.skep.node.SwarmNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,9 +22,11 @@ public final class VolumeEndpoints {
     private static final String ANONYMOUS = "com.docker.volume.anonymous";
 
     private final EngineProvider engineProvider;
+    private final SwarmNode node;
 
-    public VolumeEndpoints(EngineProvider gate) {
-        this.engineProvider = gate;
+    public VolumeEndpoints(EngineProvider engineProvider, SwarmNode node) {
+        this.engineProvider = engineProvider;
+        this.node = node;
     }
 
     public void addTo(Router router) {
@@ -71,8 +75,20 @@ public final class VolumeEndpoints {
     }
 
     private Reply remove(Call call) {
-        volumes().remove(call.path("name"), call.flag("force"));
+        String name = call.path("name");
+        if (volumes().all().stream().anyMatch(volume -> volume.getName().equals(name) && isPinned(volume))) {
+            throw new ApiException(
+                    409,
+                    "remove " + name + ": the swarm tracks this volume's data; on a manager, run \"skep volume rm "
+                            + name + "\", with \"--node NODE\" to delete only a stale copy");
+        }
+        volumes().remove(name, call.flag("force"));
         return Reply.empty(204);
+    }
+
+    /** A pinned volume is unused between two tasks and after its stack is removed, and must outlast both. */
+    private boolean isPinned(Volume volume) {
+        return VolumeGeneration.isMarked(volume) && node.status().state() != SwarmNode.LocalState.INACTIVE;
     }
 
     private Reply prune(Call call) {
@@ -80,7 +96,7 @@ public final class VolumeEndpoints {
         boolean all = call.version().before(1, 42) || (filters.has("all") && filters.flag("all"));
         Volumes.PruneReport pruned = volumes().prune(volume -> {
             Map<String, String> labels = volume.getLabelsMap();
-            return (all || labels.containsKey(ANONYMOUS)) && filters.matchesPruneLabels(labels);
+            return (all || labels.containsKey(ANONYMOUS)) && filters.matchesPruneLabels(labels) && !isPinned(volume);
         });
         return Reply.json(JsonOut.object(out -> {
             out.texts("VolumesDeleted", pruned.names());

@@ -9,6 +9,8 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ServiceJson;
+import io.skep.api.volume.VolumeSurveyor;
+import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.CommandResult;
@@ -31,9 +33,11 @@ public final class ServiceEndpoints {
     private static final String REGISTRY_AUTH = "X-Registry-Auth";
 
     private final ClusterProvider clusterProvider;
+    private final VolumeSurveyor surveyor;
 
-    public ServiceEndpoints(ClusterProvider gate) {
-        this.clusterProvider = gate;
+    public ServiceEndpoints(ClusterProvider clusterProvider, VolumeSurveyor surveyor) {
+        this.clusterProvider = clusterProvider;
+        this.surveyor = surveyor;
     }
 
     public void addTo(Router router) {
@@ -125,18 +129,19 @@ public final class ServiceEndpoints {
         return Reply.json(JsonOut.object(out -> ServiceJson.write(out, service, null)));
     }
 
-    private Reply create(Call call) {
+    private Reply create(Call call) throws InterruptedException {
         ServiceSpec read = ServiceJson.readSpec(call.json(), call.version());
         ServiceSpec spec = withAuth(withNetworkIds(read), call.header(REGISTRY_AUTH));
-        CommandResult result = clusterProvider.execute(command ->
-                command.setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
+        VolumeSurveyor.Result volumes = surveyor.forService("", spec);
+        CommandResult result = clusterProvider.execute(command -> volumes.addTo(command)
+                .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
         return Reply.json(201, JsonOut.object(out -> {
             out.text("ID", result.getService().getId());
-            out.nullField("Warnings");
+            out.textsOrNull("Warnings", warnings(result.getService().getId()));
         }));
     }
 
-    private Reply update(Call call) {
+    private Reply update(Call call) throws InterruptedException {
         ServiceSpec read = ServiceJson.readSpec(call.json(), call.version());
         long version = call.versionIndex("service");
         UpdateServiceRequest.Rollback rollback = switch (call.query("rollback")) {
@@ -150,12 +155,21 @@ public final class ServiceEndpoints {
         ServiceSpec spec = auth != null && !auth.isEmpty()
                 ? withAuth(wanted, auth)
                 : withAuthOf(wanted, current, call.query("registryAuthFrom"));
-        clusterProvider.execute(command -> command.setUpdateService(UpdateServiceRequest.newBuilder()
-                .setServiceId(current.getId())
-                .setServiceVersion(Version.newBuilder().setIndex(version))
-                .setSpec(spec)
-                .setRollback(rollback)));
-        return Reply.json(JsonOut.object(out -> out.nullField("Warnings")));
+        VolumeSurveyor.Result volumes = surveyor.forService(
+                current.getId(), rollback == UpdateServiceRequest.Rollback.NONE ? spec : current.getPreviousSpec());
+        clusterProvider.execute(command -> volumes.addTo(command)
+                .setUpdateService(UpdateServiceRequest.newBuilder()
+                        .setServiceId(current.getId())
+                        .setServiceVersion(Version.newBuilder().setIndex(version))
+                        .setSpec(spec)
+                        .setRollback(rollback)));
+        return Reply.json(JsonOut.object(out -> out.textsOrNull("Warnings", warnings(current.getId()))));
+    }
+
+    private List<String> warnings(String serviceId) {
+        ClusterState state = clusterProvider.cluster().localState();
+        Service service = state.services().get(serviceId);
+        return service == null ? List.of() : VolumeWarnings.of(state, service);
     }
 
     private Reply remove(Call call) {

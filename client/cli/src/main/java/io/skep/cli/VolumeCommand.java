@@ -1,0 +1,69 @@
+package io.skep.cli;
+
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code skep volume}: manages the volumes of all nodes. Each subcommand is a class of its own. */
+@Command(
+        name = "volume",
+        description = {
+            "Manage the volumes of all nodes.",
+            "A pinned volume has an owner node, and its tasks run only there."
+        },
+        synopsisSubcommandLabel = "COMMAND",
+        mixinStandardHelpOptions = true)
+final class VolumeCommand implements Runnable {
+    static final String PATH = "/skep/volumes";
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private VolumeCommand() {}
+
+    static CommandLine commandLine(CommandContext terminal) {
+        return new CommandLine(new VolumeCommand())
+                .addSubcommand(new VolumeAdoptCommand(terminal))
+                .addSubcommand(new VolumeInspectCommand(terminal))
+                .addSubcommand(new VolumeListCommand(terminal))
+                .addSubcommand(new VolumePolicyCommand(terminal))
+                .addSubcommand(new VolumeReleaseCommand(terminal))
+                .addSubcommand(new VolumeRemoveCommand(terminal));
+    }
+
+    @Override
+    public void run() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+    }
+
+    /** Returns the API path of a volume. */
+    static String path(String name) throws IOException {
+        if (name.isEmpty() || name.contains("/")) {
+            throw new DaemonClient.RequestException("invalid volume name \"" + name + "\"; see \"skep volume ls\"");
+        }
+        return PATH + "/" + encode(name);
+    }
+
+    static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    static void printWarnings(CommandContext terminal, Map<?, ?> response) {
+        JsonFields.texts(response, "Warnings").forEach(warning -> terminal.err().println("WARNING: " + warning));
+    }
+
+    static void printStaleCopies(CommandContext terminal, String name, Map<?, ?> response) {
+        for (String node : JsonFields.texts(response, "StaleCopies")) {
+            terminal.out()
+                    .println("Node " + node + " keeps a stale copy, which no task uses. Delete it with: skep volume rm "
+                            + name + " --node " + node);
+        }
+    }
+}

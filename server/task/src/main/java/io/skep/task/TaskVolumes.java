@@ -1,0 +1,81 @@
+package io.skep.task;
+
+import io.skep.agent.exec.TaskFailure;
+import io.skep.agent.exec.VolumeClaims;
+import io.skep.common.EngineException;
+import io.skep.engine.record.Volume;
+import io.skep.engine.volume.VolumeGeneration;
+import io.skep.engine.volume.Volumes;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeClaim;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Checks this node's copies of a task's pinned volumes, and marks them with their generation. */
+final class TaskVolumes {
+    private static final Logger LOG = LoggerFactory.getLogger(TaskVolumes.class);
+
+    private final Supplier<Volumes> volumes;
+
+    TaskVolumes(Supplier<Volumes> volumes) {
+        this.volumes = volumes;
+    }
+
+    /** Checks that no volume is missing or stale. Creating the container would create a missing one empty. */
+    void require(Task task) throws TaskFailure, IOException {
+        for (VolumeClaim claim : VolumeClaims.pinned(task)) {
+            require(claim, find(claim.getName()));
+        }
+    }
+
+    /** Checks and marks the volumes of a task whose container exists. */
+    void mark(Task task) throws TaskFailure, IOException {
+        for (VolumeClaim claim : VolumeClaims.pinned(task)) {
+            Volume volume = find(claim.getName());
+            require(claim, volume);
+            VolumeGeneration wanted = new VolumeGeneration(claim.getUid(), claim.getGeneration());
+            // Tasks that share a volume start at the same time, and would use the same temporary file.
+            synchronized (this) {
+                if (volume != null
+                        && VolumeGeneration.appliesTo(volume)
+                        && !wanted.equals(VolumeGeneration.of(volume))) {
+                    wanted.mark(volume);
+                }
+            }
+        }
+    }
+
+    /** Marks the volumes that were pinned while their task ran. If that fails, the next task does it. */
+    void markRunning(Task task) {
+        try {
+            mark(task);
+        } catch (TaskFailure | IOException e) {
+            LOG.warn("failed to mark a pinned volume: task.id={}: {}", task.getId(), e.getMessage());
+        }
+    }
+
+    private static void require(VolumeClaim claim, @Nullable Volume volume) throws TaskFailure, IOException {
+        VolumeGeneration mark = volume == null ? null : VolumeGeneration.of(volume);
+        VolumeClaims.require(
+                claim,
+                volume != null
+                        && (!VolumeGeneration.appliesTo(volume) || Files.isDirectory(Path.of(volume.getMountpoint()))),
+                mark != null && mark.uid().equals(claim.getUid()) ? mark.number() : 0);
+    }
+
+    private @Nullable Volume find(String name) {
+        try {
+            return volumes.get().require(name);
+        } catch (EngineException e) {
+            if (e.kind() == EngineException.Kind.NOT_FOUND) {
+                return null;
+            }
+            throw e;
+        }
+    }
+}

@@ -9,9 +9,11 @@ import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
+import io.skep.wire.Task;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -23,6 +25,9 @@ import java.util.stream.Stream;
  * <p>The data is deleted before its record, so an interrupted removal leaves no copy that the cluster has forgotten.
  */
 final class VolumeRemoval {
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
     private final ClusterProvider clusterProvider;
     private final NodeVolumes nodes;
     private final ClusterState state;
@@ -121,15 +126,28 @@ final class VolumeRemoval {
                     "cannot delete volume " + name + ": " + unreachable + "; run \"docker volume rm " + name
                             + "\" on that node or wait for it, or use --force to forget its copy");
         }
-        boolean mounted = state.tasksOfNode(node.getId()).stream()
-                .anyMatch(task -> !TaskStates.isStopped(state, task)
-                        && NamedMount.of(task).stream()
-                                .anyMatch(mount -> mount.name().equals(name)));
-        if (mounted) {
-            throw new ApiException(
-                    409,
-                    "volume " + name + " is still in use by a task on node " + DisplayFormat.name(node)
-                            + "; try again when it has stopped");
+    }
+
+    /** Waits for the tasks of a service that was just removed. */
+    private void awaitUnmounted(Node node) throws InterruptedException {
+        long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
+        while (true) {
+            ClusterState latest = clusterProvider.cluster().localState();
+            List<Task> users = latest.tasksOfNode(node.getId()).stream()
+                    .filter(task -> !TaskStates.isStopped(latest, task)
+                            && NamedMount.of(task).stream()
+                                    .anyMatch(mount -> mount.name().equals(name)))
+                    .toList();
+            if (users.isEmpty()) {
+                return;
+            }
+            if (users.stream().anyMatch(TaskStates::isDesired) || System.nanoTime() - deadline > 0) {
+                throw new ApiException(
+                        409,
+                        "volume " + name + " is in use by task " + DisplayFormat.name(users.getFirst()) + " on node "
+                                + DisplayFormat.name(node) + "; try again when it has stopped");
+            }
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 
@@ -140,6 +158,7 @@ final class VolumeRemoval {
             warnings.add("volume " + name + " was not deleted there: " + unreachable);
             return;
         }
+        awaitUnmounted(node);
         try {
             nodes.remove(node, name);
         } catch (IOException e) {

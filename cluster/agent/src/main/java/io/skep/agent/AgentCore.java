@@ -9,6 +9,7 @@ import io.skep.agent.task.TaskRunner;
 import io.skep.agent.transport.KnownManagers;
 import io.skep.agent.transport.LocalManager;
 import io.skep.agent.transport.ManagerTransport;
+import io.skep.agent.volume.VolumeOperationRunner;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.Peer;
@@ -21,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +50,7 @@ public final class AgentCore {
     private final StatusQueue statuses = new StatusQueue();
     private final AssignmentTracker assignments;
     private final Backoff backoff;
+    private final VolumeOperationRunner volumeOperations;
 
     private boolean started;
     private boolean stopped;
@@ -78,6 +81,17 @@ public final class AgentCore {
         this.environment = ports;
         this.backoff = new Backoff(ports.random());
         this.assignments = new AssignmentTracker(runner, this::report, statuses);
+        this.volumeOperations =
+                new VolumeOperationRunner(runner.volumeOperator(), this::connectBulk, ports.serial(), ports.ticker());
+    }
+
+    /** Connects to a certain manager, on any thread. */
+    private ManagerTransport.Connection connectBulk(String managerId) throws IOException {
+        Peer manager = Stream.concat(Stream.ofNullable(localManager.peer()), managers.all().stream())
+                .filter(peer -> peer.getNodeId().equals(managerId))
+                .findFirst()
+                .orElseThrow(() -> new IOException("the address of manager " + managerId + " is unknown"));
+        return environment.transport().openBulk(manager.getAddr());
     }
 
     /** Resumes stored tasks and opens the first session. Later calls do nothing. */
@@ -131,6 +145,7 @@ public final class AgentCore {
         CompletableFuture<Void> done = new CompletableFuture<>();
         boolean taken = submit(() -> {
             stopped = true;
+            volumeOperations.stop();
             if (reconnect != null) {
                 reconnect.cancel(false);
                 reconnect = null;
@@ -300,6 +315,7 @@ public final class AgentCore {
             if (message.hasNode()) {
                 runner.setNetworkConfig(ClusterNetworkConfig.of(message));
             }
+            volumeOperations.assign(message.getVolumeOperationsList(), connection.channel());
             listener.onSessionMessage(message);
         }
 
@@ -311,6 +327,7 @@ public final class AgentCore {
         @Override
         public void onEnded(AgentSession.Outcome end) {
             session = null;
+            volumeOperations.disconnect();
             connection.close();
             AgentCore.this.onSessionEnded(manager, toPreferred, end);
         }

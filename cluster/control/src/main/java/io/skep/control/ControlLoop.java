@@ -19,8 +19,12 @@ import io.skep.control.orchestrator.TaskReaper;
 import io.skep.control.orchestrator.TaskReplacer;
 import io.skep.control.orchestrator.Updater;
 import io.skep.control.scheduler.ConstraintEnforcer;
+import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.StaleCopyReaper;
+import io.skep.control.volume.VolumeDrainer;
 import io.skep.control.volume.VolumeEnforcer;
+import io.skep.control.volume.VolumeMover;
 import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -134,6 +138,10 @@ public final class ControlLoop {
         return List.of(
                 slots,
                 new RemovedServiceCleaner(state),
+                // Before the orchestrators, which stop the tasks of a drained node unless their volumes are moving.
+                new VolumeDrainer(state, ids, NodeFit::rejection),
+                new VolumeMover(state, NodeFit::rejection),
+                new StaleCopyReaper(state),
                 updater.failureMonitor(),
                 new ReplicatedOrchestrator(state, slots, restarts, updater),
                 new GlobalOrchestrator(state, slots, restarts, updater),
@@ -202,7 +210,12 @@ public final class ControlLoop {
     /** Returns whether a second run of the same command would do harm; reports just say again what is so. */
     private static boolean needsDeduplication(Command command) {
         return switch (command.getKindCase()) {
-            case REGISTER_NODE, REPORT_SESSIONS, REPORT_TASK_STATUS, COMPLETE_CERTIFICATE, KIND_NOT_SET -> false;
+            case REGISTER_NODE,
+                    REPORT_SESSIONS,
+                    REPORT_TASK_STATUS,
+                    REPORT_VOLUME,
+                    COMPLETE_CERTIFICATE,
+                    KIND_NOT_SET -> false;
             default -> true;
         };
     }

@@ -29,6 +29,8 @@ import io.skep.manager.relay.NodeCallBroker;
 import io.skep.manager.relay.NodeCallRelayService;
 import io.skep.manager.relay.NodeCallsService;
 import io.skep.manager.relay.PullCoordinator;
+import io.skep.manager.relay.VolumeRelay;
+import io.skep.manager.relay.VolumeWorkService;
 import io.skep.manager.rpc.AuthorizationInterceptor;
 import io.skep.manager.rpc.HealthService;
 import io.skep.manager.rpc.ManagerEnvironment;
@@ -67,6 +69,7 @@ public final class ControlPlane implements AutoCloseable {
     private final NodeWatch nodes;
     private final LogBroker logs;
     private final NodeCallBroker calls;
+    private final VolumeRelay volumeRelay;
     private final LeaderRuntime runtime;
     private final CommandRouter router;
     private final Dispatcher dispatcher;
@@ -93,6 +96,7 @@ public final class ControlPlane implements AutoCloseable {
         this.calls = new NodeCallBroker(ports);
         this.runtime = new LeaderRuntime(ports);
         this.router = new CommandRouter(ports, versions, runtime);
+        this.volumeRelay = new VolumeRelay(router::read, ports.store()::state, ports.executor());
         this.managers = new ManagerList(ports, address, this::managersChanged);
         this.dispatcher = new Dispatcher(ports, managers::current, this::onNodeLost);
         this.duplicates = new DuplicateNodeDetector(ports, dispatcher, router);
@@ -115,6 +119,7 @@ public final class ControlPlane implements AutoCloseable {
                 withAuthorization(
                         new ClusterRegistryService(calls, ports.consensus().selfId())),
                 withAuthorization(new PullCoordinator()),
+                withAuthorization(new VolumeWorkService(router, ports.ids(), volumeRelay)),
                 withAuthorization(
                         new HealthService(() -> ports.consensus().leadership().leaderId() != null)),
                 withAuthorization(new LeaderService(runtime, router, ports.executor())::definition));
@@ -194,6 +199,7 @@ public final class ControlPlane implements AutoCloseable {
         nodes.committed(commit);
         dispatcher.committed(commit);
         logs.committed(commit);
+        volumeRelay.committed(commit);
     }
 
     /** Completes when this manager has joined; fails with {@link CommandException} if the cluster rejects it. */

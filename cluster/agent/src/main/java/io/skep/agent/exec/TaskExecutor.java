@@ -53,6 +53,11 @@ public interface TaskExecutor {
      */
     Runnable logs(Task task, LogSubscriptionOptions options, TaskLogSink sink);
 
+    /** Returns what runs the operations on this node's volumes. */
+    default VolumeOperator volumeOperator() {
+        return VolumeOperator.NONE;
+    }
+
     /** Removes all task resources after the node has left its swarm. Blocks until done. */
     void removeAll() throws IOException, InterruptedException;
 }

@@ -3,6 +3,7 @@ package io.skep.agent.task;
 import io.skep.agent.exec.ClusterNetworkConfig;
 import io.skep.agent.exec.TaskExecutor;
 import io.skep.agent.exec.TaskLogSink;
+import io.skep.agent.exec.VolumeOperator;
 import io.skep.wire.Config;
 import io.skep.wire.ConfigReference;
 import io.skep.wire.ContainerSpec;
@@ -81,6 +82,11 @@ public final class TaskManager implements TaskRunner {
             tasks.put(task.getId(), ManagedTask.resumed(this, task));
         }
         tasks.values().forEach(ManagedTask::advance);
+    }
+
+    @Override
+    public VolumeOperator volumeOperator() {
+        return executor.volumeOperator();
     }
 
     @Override

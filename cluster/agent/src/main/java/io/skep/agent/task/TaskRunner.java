@@ -2,6 +2,7 @@ package io.skep.agent.task;
 
 import io.skep.agent.exec.ClusterNetworkConfig;
 import io.skep.agent.exec.TaskLogSink;
+import io.skep.agent.exec.VolumeOperator;
 import io.skep.wire.Config;
 import io.skep.wire.LogSelector;
 import io.skep.wire.LogSubscriptionOptions;
@@ -34,6 +35,11 @@ public interface TaskRunner {
     /** Replaces the cluster network configuration. */
     default void setNetworkConfig(ClusterNetworkConfig networking) {
         // A runner without containers joins no network.
+    }
+
+    /** Returns what runs the operations on this node's volumes. Called once. */
+    default VolumeOperator volumeOperator() {
+        return VolumeOperator.NONE;
     }
 
     /** Assigns a task or updates its assignment. Its desired state never decreases. */

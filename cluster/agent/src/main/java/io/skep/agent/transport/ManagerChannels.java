@@ -8,6 +8,7 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2SecurityUtil;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
@@ -72,13 +73,32 @@ public final class ManagerChannels {
 
     /** Returns a transport to the managers of this node's cluster, with mutual TLS. */
     public ManagerTransport transport(TlsIdentity identity) {
-        return address -> {
-            try {
-                return ManagerTransport.Connection.of(authenticated(address, identity, NodeIdentity.MANAGER_NAME));
-            } catch (IllegalArgumentException e) {
-                throw new IOException("invalid manager address \"" + address + "\": expected HOST:PORT", e);
+        return new ManagerTransport() {
+            @Override
+            public Connection open(String address) throws IOException {
+                return connect(address, identity, SslProvider.JDK);
+            }
+
+            // With the JIT compiler that Skep uses, the JDK's AES is many times slower than BoringSSL's.
+            @Override
+            public Connection openBulk(String address) throws IOException {
+                return connect(address, identity, OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK);
             }
         };
+    }
+
+    private ManagerTransport.Connection connect(String address, TlsIdentity identity, SslProvider provider)
+            throws IOException {
+        String name = NodeIdentity.MANAGER_NAME;
+        SslContext tls = tls().sslProvider(provider)
+                .trustManager(identity.serverTrust(name))
+                .keyManager(identity.keyManager())
+                .build();
+        try {
+            return ManagerTransport.Connection.of(open(address, name, tls));
+        } catch (IllegalArgumentException e) {
+            throw new IOException("invalid manager address \"" + address + "\": expected HOST:PORT", e);
+        }
     }
 
     /** Trusts any server. Only for downloading a root certificate that is then verified against a join token. */

@@ -4,6 +4,9 @@ import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
+import io.skep.control.scheduler.NodeFit;
+import io.skep.control.volume.MoveCommands;
+import io.skep.control.volume.VolumeOperations;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Transaction;
 import io.skep.wire.Command;
@@ -25,6 +28,7 @@ public final class CommandHandler {
     private final AccessCommands access = new AccessCommands();
     private final RegistryCommands registry = new RegistryCommands();
     private final VolumeCommands volumes;
+    private final MoveCommands moves;
     private final TaskStatusCommands reports = new TaskStatusCommands();
 
     public CommandHandler(IdSource ids, NodeLiveness liveness, Supplier<List<Member>> members) {
@@ -37,6 +41,7 @@ public final class CommandHandler {
         data = new SecretConfigCommands(ids);
         certificates = new CertificateCommands(ids);
         volumes = new VolumeCommands(ids);
+        moves = new MoveCommands(ids, NodeFit::rejection);
     }
 
     /**
@@ -83,6 +88,8 @@ public final class CommandHandler {
             case UPDATE_ACCESS -> access.update(transaction, command);
             case UPDATE_REGISTRY -> registry.update(transaction, command.getUpdateRegistry());
             case UPDATE_VOLUME -> volumes.update(transaction, now, command.getUpdateVolume());
+            case MOVE_VOLUME -> moves.handle(transaction, now, command.getMoveVolume());
+            case REPORT_VOLUME -> VolumeOperations.report(transaction, now, command.getReportVolume());
             case KIND_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,

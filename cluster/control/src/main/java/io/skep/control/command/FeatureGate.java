@@ -120,10 +120,12 @@ public final class FeatureGate {
             case UPDATE_REGISTRY -> of(command.getUpdateRegistry());
             case UPDATE_CLUSTER ->
                 of(state.cluster(), command.getUpdateCluster().getSpec().getCaConfig());
+            case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec());
             case UPDATE_SERVICE -> of(command.getUpdateService().getSpec());
             case REMOVE_SERVICE,
+                    REPORT_VOLUME,
                     UPDATE_NODE,
                     REMOVE_NODE,
                     CREATE_NETWORK,

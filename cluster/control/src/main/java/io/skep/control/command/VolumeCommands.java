@@ -89,6 +89,13 @@ final class VolumeCommands {
             return;
         }
         VolumeRecord volume = require(state, command);
+        if (volume.getStaleCopiesList().stream()
+                .anyMatch(copy -> copy.getDeleting() && copy.getNodeId().equals(node.getId()))) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "the copy of volume " + volume.getName() + " on node " + DisplayFormat.name(node)
+                            + " has expired and is being deleted");
+        }
         // Confirming the owner of an ambiguous volume restarts no task.
         transaction.put(
                 Kind.VOLUME,

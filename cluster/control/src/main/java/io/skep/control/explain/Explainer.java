@@ -102,6 +102,7 @@ public final class Explainer {
             addSkippedNodes(service, newest, findings);
         }
         volumeExplainer.addAmbiguous(service, findings);
+        new MoveExplainer(visible).add(service, findings);
         int conditions = addConditions(service, newest, findings);
         return new Explanation(
                 "service",
@@ -306,6 +307,7 @@ public final class Explainer {
                                             + " and can reach a manager on port 2377",
                                     "docker info")));
         }
+        new MoveExplainer(visible).add(node, findings);
         if (!available) {
             volumeExplainer.addStranded(node, findings);
         }

@@ -2,6 +2,7 @@ package io.skep.control.explain;
 
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeObstacle;
@@ -99,6 +100,12 @@ final class VolumeExplainer {
     /** Adds the volumes that are pinned to a node which accepts no tasks. */
     void addStranded(Node node, FindingCollector findings) {
         for (String name : VolumeRecords.pinnedTo(visible, node.getId())) {
+            VolumeRecord volume = visible.volumes().get(name);
+            if (volume != null
+                    && TaskStates.keepsTasksDespiteDrain(volume)
+                    && volume.getMove().getDraining()) {
+                continue;
+            }
             findings.add(
                     "volume " + name, Diagnosis.of("pinned to this node, so new tasks that mount it stay pending"));
         }

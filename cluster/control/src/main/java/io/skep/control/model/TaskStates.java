@@ -9,6 +9,7 @@ import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,24 @@ public final class TaskStates {
         return node == null
                 || node.getStatus().getState() == NodeStatus.State.DOWN
                 || node.getSpec().getAvailability() == Availability.DRAIN;
+    }
+
+    /** Returns whether an assigned task must leave its node. On a drained node it waits for its volume's move. */
+    public static boolean isEvicted(ClusterState state, Task task) {
+        Node node = state.nodes().get(task.getNodeId());
+        if (task.getNodeId().isEmpty() || !evictsTasks(node)) {
+            return false;
+        }
+        return node == null
+                || node.getStatus().getState() == NodeStatus.State.DOWN
+                || task.getVolumeClaimsList().stream()
+                        .map(claim -> state.volumes().get(claim.getName()))
+                        .noneMatch(volume -> volume != null && keepsTasksDespiteDrain(volume));
+    }
+
+    /** Returns whether a volume's tasks may run on its owner although that is drained, because of a move. */
+    public static boolean keepsTasksDespiteDrain(VolumeRecord volume) {
+        return volume.getMove().getTasksStay() && volume.getMove().getSourceId().equals(volume.getNodeId());
     }
 
     /** Returns when the task came to its present status, by the clock of the managers if they saw it. */

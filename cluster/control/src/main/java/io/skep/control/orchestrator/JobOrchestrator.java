@@ -80,9 +80,7 @@ public final class JobOrchestrator extends Orchestrator {
         if (!TaskStates.isDesired(task) || task.getStatus().getState() == TaskState.COMPLETE) {
             return false;
         }
-        return TaskStates.isTerminal(task)
-                || (!task.getNodeId().isEmpty()
-                        && TaskStates.evictsTasks(state.nodes().get(task.getNodeId())));
+        return TaskStates.isTerminal(task) || TaskStates.isEvicted(state, task);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.skep.control.orchestrator;
 
 import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -55,9 +56,7 @@ abstract class Orchestrator implements Loop {
     /** Returns whether a task must be replaced. */
     protected boolean mustRestart(ClusterState state, Task task) {
         return task.getDesiredStateValue() <= TaskState.RUNNING_VALUE
-                && (TaskStates.isTerminal(task)
-                        || (!task.getNodeId().isEmpty()
-                                && TaskStates.evictsTasks(state.nodes().get(task.getNodeId()))));
+                && (TaskStates.isTerminal(task) || TaskStates.isEvicted(state, task));
     }
 
     protected void restart(Transaction transaction, Instant now, Service service, Task task) {
@@ -65,8 +64,8 @@ abstract class Orchestrator implements Loop {
     }
 
     protected void observeNode(Event<Node> event, ClusterState state) {
-        if (TaskStates.evictsTasks(event.after())
-                && (event.before() == null || !TaskStates.evictsTasks(event.before()))) {
+        // A drained node can keep tasks, and loses them when it goes down.
+        if (TaskStates.evictsTasks(event.after()) && Nodes.affectsPlacement(event)) {
             for (Task task : state.tasksOfNode(event.id())) {
                 queueRestartIfNeeded(state, task);
             }

@@ -356,7 +356,9 @@ public final class RestartSupervisor implements Loop {
     /** Returns whether a task had to go because of its node, and not because it ended. */
     private static boolean lostNode(ClusterState state, Task task) {
         Node node = state.nodes().get(task.getNodeId());
-        boolean drained = node != null && node.getSpec().getAvailability() == Availability.DRAIN;
+        boolean drained = node != null
+                && node.getSpec().getAvailability() == Availability.DRAIN
+                && TaskStates.isEvicted(state, task);
         // A node reports SHUTDOWN unasked when its host shuts down.
         boolean stopped = task.getStatus().getState() == TaskState.SHUTDOWN;
         return drained || stopped || (TaskStates.evictsTasks(node) && !TaskStates.isTerminal(task));

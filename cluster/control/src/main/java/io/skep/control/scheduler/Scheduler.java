@@ -568,7 +568,10 @@ public final class Scheduler implements Loop {
     private @Nullable String placeOnOwner(
             Transaction transaction, Instant now, Task task, VolumePlacement volumes, NodeFilters filters) {
         NodeLoad load = Objects.requireNonNull(loads.get(volumes.ownerId()));
-        NodeFilter reason = filters.rejection(load, countOn(load, task));
+        NodeFilter reason = filters.rejections(load, countOn(load, task)).stream()
+                .filter(filter -> filter != NodeFilter.READY || !volumes.staysOnDrainedOwner())
+                .findFirst()
+                .orElse(null);
         if (reason != null) {
             return volumes.ownerRejected(reason.explain(1)).message();
         }

@@ -76,6 +76,13 @@ public final class VolumePlacement {
         return null;
     }
 
+    /** Returns whether the task runs on the drained owner of its volumes until they have moved. */
+    public boolean staysOnDrainedOwner() {
+        return task.getNodeId().isEmpty()
+                && VolumeGroup.isDrained(state.nodes().get(ownerId()))
+                && volumes.stream().anyMatch(TaskStates::keepsTasksDespiteDrain);
+    }
+
     /** Returns why the volumes keep the task pending, whatever the scheduler's filters say, or null. */
     public @Nullable VolumeObstacle obstacle() {
         for (VolumeRecord volume : volumes) {
@@ -128,7 +135,7 @@ public final class VolumePlacement {
                     restore(volume),
                     release(volume));
         }
-        if (owner.getSpec().getAvailability() != Availability.ACTIVE) {
+        if (owner.getSpec().getAvailability() != Availability.ACTIVE && !staysOnDrainedOwner()) {
             return new VolumeObstacle(
                     pinned(volume) + ", which is "
                             + (owner.getSpec().getAvailability() == Availability.DRAIN ? "drained" : "paused"),

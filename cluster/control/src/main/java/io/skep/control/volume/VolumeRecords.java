@@ -13,6 +13,7 @@ import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
 import java.time.Instant;
@@ -79,6 +80,10 @@ public final class VolumeRecords {
                 .addAllStaleCopies(left)
                 .setAmbiguous(volume.getAmbiguous() && !left.isEmpty())
                 .build();
+    }
+
+    public static boolean isMoving(VolumeRecord volume) {
+        return volume.hasMove() && volume.getMove().getPhaseValue() < VolumeMove.Phase.COMPLETED_VALUE;
     }
 
     public static boolean hasStaleCopy(VolumeRecord volume, String nodeId) {
@@ -177,6 +182,12 @@ public final class VolumeRecords {
      * @throws CommandException with the reason of the hold
      */
     public static void requireNotHeld(VolumeRecord volume) {
+        if (isMoving(volume)) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "volume " + volume.getName() + " is being moved; wait, or run \"skep volume move "
+                            + volume.getName() + " --cancel\"");
+        }
         if (volume.hasHold()) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,

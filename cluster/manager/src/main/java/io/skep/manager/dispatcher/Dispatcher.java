@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.skep.control.model.IdSource;
+import io.skep.control.volume.VolumeOperations;
 import io.skep.manager.rpc.ConnectionLiveness;
 import io.skep.manager.rpc.ManagerEnvironment;
+import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -14,6 +16,8 @@ import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeRecord;
 import io.skep.wire.WeightedPeer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -28,6 +33,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -417,6 +423,11 @@ public final class Dispatcher implements AutoCloseable {
                 }
                 continue;
             }
+            Event<VolumeRecord> volume = event.as(Kind.VOLUME);
+            if (volume != null) {
+                touchOperators(commit, volume);
+                continue;
+            }
             Event<Cluster> cluster = event.as(Kind.CLUSTER);
             if (cluster != null) {
                 applyLongerHeartbeatPeriod(cluster);
@@ -429,6 +440,23 @@ public final class Dispatcher implements AutoCloseable {
         if (names) {
             byNode.values().forEach(entry -> entry.session.markNamesChanged());
         }
+    }
+
+    /** Notifies the nodes whose operations on a volume have changed. */
+    private void touchOperators(Commit commit, Event<VolumeRecord> volume) {
+        List<VolumeOperation> before = operations(commit.before(), volume.id());
+        List<VolumeOperation> after = operations(commit.after(), volume.id());
+        if (!before.equals(after)) {
+            Stream.concat(before.stream(), after.stream())
+                    .map(operation -> byNode.get(operation.getNodeId()))
+                    .filter(Objects::nonNull)
+                    .forEach(entry -> entry.session.markChanged());
+        }
+    }
+
+    private static List<VolumeOperation> operations(ClusterState state, String name) {
+        VolumeRecord volume = state.volumes().get(name);
+        return volume == null ? List.of() : VolumeOperations.of(state, volume);
     }
 
     private void gather(@Nullable Task task, String taskId, Map<NodeSession, Set<String>> touched) {

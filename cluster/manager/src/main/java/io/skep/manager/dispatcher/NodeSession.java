@@ -2,6 +2,7 @@ package io.skep.manager.dispatcher;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.skep.control.volume.VolumeOperations;
 import io.skep.manager.rpc.ConnectionLiveness;
 import io.skep.manager.rpc.ManagerEnvironment;
 import io.skep.store.ClusterState;
@@ -133,7 +134,7 @@ public final class NodeSession {
         next.pump.wake();
     }
 
-    /** The node, the managers, the keys or the root may have changed. */
+    /** The node, the managers, the keys, the root or the volume operations may have changed. */
     void markChanged() {
         messages.wake();
     }
@@ -203,7 +204,8 @@ public final class NodeSession {
                 .addAllNetworkBootstrapKeys(cluster.getNetworkBootstrapKeysList())
                 .setRootCA(cluster.getRootCa().getCaCert())
                 .setAccess(cluster.getAccess())
-                .setRegistry(cluster.getRegistry());
+                .setRegistry(cluster.getRegistry())
+                .addAllVolumeOperations(VolumeOperations.ofNode(state, nodeId));
         if (answersNames) {
             told.setNames(LanDnsNames.of(state));
         }

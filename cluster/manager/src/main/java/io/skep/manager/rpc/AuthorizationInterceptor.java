@@ -17,6 +17,7 @@ import io.skep.wire.LogBrokerGrpc;
 import io.skep.wire.NodeCAGrpc;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.ResourceAllocatorGrpc;
+import io.skep.wire.VolumeWorkGrpc;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +43,8 @@ public final class AuthorizationInterceptor implements ServerInterceptor {
             DispatcherGrpc.SERVICE_NAME,
             LogBrokerGrpc.SERVICE_NAME,
             NodeCallsGrpc.SERVICE_NAME,
-            ResourceAllocatorGrpc.SERVICE_NAME);
+            ResourceAllocatorGrpc.SERVICE_NAME,
+            VolumeWorkGrpc.SERVICE_NAME);
     /** The most frequent method reads the caller from the call attributes, and needs no context. */
     private static final String WITHOUT_CONTEXT =
             DispatcherGrpc.getHeartbeatMethod().getFullMethodName();

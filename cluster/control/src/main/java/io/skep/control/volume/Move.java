@@ -1,0 +1,189 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.StaleCopy;
+import io.skep.wire.VolumeHold;
+import io.skep.wire.VolumeMove;
+import io.skep.wire.VolumeMove.Phase;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReport;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+
+/**
+ * The transitions of one move. Each writes the records of all its volumes in one transaction.
+ *
+ * <p>The source owns the volumes until {@link #complete}, and its data is only read. Every other way out of an attempt
+ * ends the hold, so the tasks start on the source again.
+ */
+final class Move {
+    static final int ATTEMPTS_MAX = 10;
+
+    private final Transaction transaction;
+    private final Instant now;
+    private final VolumeMove move;
+
+    Move(Transaction transaction, Instant now, VolumeMove move) {
+        this.transaction = transaction;
+        this.now = now;
+        this.move = move;
+    }
+
+    /** Returns whether a record is the one that stands for its move. */
+    static boolean isFirst(VolumeRecord volume) {
+        return volume.getMove().getVolumes(0).getName().equals(volume.getName());
+    }
+
+    static List<String> names(VolumeMove move) {
+        return move.getVolumesList().stream().map(VolumeMove.Volume::getName).toList();
+    }
+
+    /** Returns the records that still belong to a move. */
+    static List<VolumeRecord> records(ClusterState state, VolumeMove move) {
+        return names(move).stream()
+                .map(name -> state.volumes().get(name))
+                .filter(Objects::nonNull)
+                .filter(volume -> volume.getMove().getId().equals(move.getId()))
+                .toList();
+    }
+
+    /** Returns whether all volumes are still the generations that the move copies. */
+    boolean isIntact() {
+        List<VolumeRecord> volumes = records(transaction.state(), move);
+        return volumes.stream().allMatch(volume -> volume.getNodeId().equals(move.getSourceId()))
+                && volumes.stream()
+                        .map(VolumeRecord::getGeneration)
+                        .toList()
+                        .equals(move.getVolumesList().stream()
+                                .map(VolumeMove.Volume::getGeneration)
+                                .toList());
+    }
+
+    void report(VolumeReport report) {
+        boolean fromSource = report.getNodeId().equals(move.getSourceId());
+        switch (report.getState()) {
+            case RUNNING, READY -> {
+                if (fromSource && report.hasProgress()) {
+                    update(move.toBuilder()
+                            .setProgress(report.getProgress())
+                            .setCaughtUp(move.getCaughtUp() || report.getState() == VolumeReport.State.READY));
+                }
+            }
+            case SUCCEEDED -> {
+                if (!fromSource && move.getPhase() == Phase.FINAL_COPY) {
+                    complete();
+                }
+            }
+            case FAILED -> {
+                String error = "node " + VolumeRecords.nodeName(transaction.state(), report.getNodeId()) + ": "
+                        + report.getError();
+                if (report.getRetryable()) {
+                    retry(error);
+                } else {
+                    end(Phase.FAILED, error);
+                }
+            }
+            case UNRECOGNIZED -> {}
+        }
+    }
+
+    void update(VolumeMove.Builder next) {
+        write(next, UnaryOperator.identity());
+    }
+
+    void startAttempt(String relayId) {
+        update(enter(Phase.COPYING).setAttempt(move.getAttempt() + 1).setRelayId(relayId));
+    }
+
+    void hold() {
+        VolumeHold hold = VolumeHold.newBuilder()
+                .setReason("it is being moved to " + VolumeRecords.nodeName(transaction.state(), move.getTargetId()))
+                .setSince(ProtoTimes.timestamp(now))
+                .setHolder(move.getId())
+                .build();
+        write(enter(Phase.STOPPING), volume -> volume.toBuilder().setHold(hold).build());
+    }
+
+    /** Records the target's copy before the target can create it, so that it is deleted if the move fails. */
+    void startFinalCopy() {
+        write(
+                enter(Phase.FINAL_COPY),
+                volume -> VolumeRecords.hasStaleCopy(volume, move.getTargetId())
+                        ? volume
+                        : volume.toBuilder()
+                                .addStaleCopies(StaleCopy.newBuilder()
+                                        .setNodeId(move.getTargetId())
+                                        .setGeneration(volume.getGeneration())
+                                        .setSince(ProtoTimes.timestamp(now)))
+                                .build());
+    }
+
+    private void complete() {
+        ClusterState state = transaction.state();
+        Node target = state.nodes().get(move.getTargetId());
+        boolean held = records(state, move).stream().allMatch(this::isHolder);
+        if (target == null || !isIntact() || !held) {
+            end(Phase.FAILED, "the volume or the target node changed during the move");
+            return;
+        }
+        Instant expiry = now.plus(ProtoTimes.duration(move.getRetention()));
+        write(
+                enter(Phase.COMPLETED)
+                        .clearError()
+                        .clearDraining()
+                        .clearTasksStay()
+                        .clearFailedTargetIds(),
+                volume -> StaleCopyReaper.withExpiry(
+                        VolumeRecords.withOwner(state, released(volume), target, now), move.getSourceId(), expiry));
+    }
+
+    /** Ends the current attempt. The next one continues with what the target has received. */
+    void retry(String error) {
+        if (move.getAttempt() >= ATTEMPTS_MAX) {
+            end(Phase.FAILED, "gave up after " + ATTEMPTS_MAX + " attempts: " + error);
+        } else {
+            write(enter(Phase.WAITING).setError(error).clearCaughtUp(), this::released);
+        }
+    }
+
+    void end(Phase outcome, String error) {
+        VolumeMove.Builder ended =
+                enter(outcome).setError(error).setTasksStay(move.getTasksStay() && move.getDraining());
+        if (outcome == Phase.FAILED) {
+            ended.addFailedTargetIds(move.getTargetId());
+        }
+        write(
+                ended,
+                volume -> move.getRetainedOnTargetList().contains(volume.getName())
+                        ? released(volume)
+                        : StaleCopyReaper.withExpiry(released(volume), move.getTargetId(), now));
+    }
+
+    private VolumeMove.Builder enter(Phase phase) {
+        return move.toBuilder().setPhase(phase).setSince(ProtoTimes.timestamp(now));
+    }
+
+    private boolean isHolder(VolumeRecord volume) {
+        return volume.getHold().getHolder().equals(move.getId());
+    }
+
+    private VolumeRecord released(VolumeRecord volume) {
+        return isHolder(volume) ? volume.toBuilder().clearHold().build() : volume;
+    }
+
+    private void write(VolumeMove.Builder next, UnaryOperator<VolumeRecord> change) {
+        for (VolumeRecord volume : records(transaction.state(), move)) {
+            VolumeRecord changed =
+                    change.apply(volume).toBuilder().setMove(next).build();
+            if (!changed.equals(volume)) {
+                transaction.put(Kind.VOLUME, changed);
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.DisplayFormat;
+import io.skep.store.ClusterState;
+import io.skep.wire.VolumeMove;
+import io.skep.wire.VolumeProgress;
+import java.util.Locale;
+
+/** Describes the state of a move for {@code skep volume move} and {@code skep why}. */
+public final class MoveStatus {
+    private MoveStatus() {}
+
+    /** Returns what a move is doing, or how it ended. */
+    public static String describe(ClusterState state, VolumeMove move) {
+        String source = VolumeRecords.nodeName(state, move.getSourceId());
+        String target = VolumeRecords.nodeName(state, move.getTargetId());
+        return switch (move.getPhase()) {
+            case WAITING ->
+                move.getError().isEmpty()
+                        ? "waiting for other moves of " + source + " or " + target
+                        : "waiting to continue: " + move.getError();
+            case COPYING ->
+                move.getCaughtUp()
+                        ? "copied; waiting for a backup or restore of the volume to end"
+                        : "copying" + progress(move.getProgress());
+            case STOPPING -> "stopping the tasks on " + source;
+            case FINAL_COPY -> "copying the last changes and verifying";
+            case COMPLETED -> "moved to " + target;
+            case FAILED -> "failed: " + move.getError();
+            case CANCELLED -> "cancelled";
+            case UNRECOGNIZED -> "in an unknown phase";
+        };
+    }
+
+    private static String progress(VolumeProgress progress) {
+        if (progress.getPass() == 0) {
+            return ": connecting, measuring the volume and checking free space";
+        }
+        return String.format(
+                Locale.ROOT,
+                ", pass %d: %s of %s, %,d of %,d files",
+                progress.getPass(),
+                DisplayFormat.bytes(progress.getBytes()),
+                DisplayFormat.bytes(Math.max(progress.getBytes(), progress.getTotalBytes())),
+                progress.getFiles(),
+                Math.max(progress.getFiles(), progress.getTotalFiles()));
+    }
+}

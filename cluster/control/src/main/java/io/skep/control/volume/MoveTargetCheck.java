@@ -1,0 +1,15 @@
+package io.skep.control.volume;
+
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.Task;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Asks the scheduler's filters whether a node could run the tasks of a move. */
+@FunctionalInterface
+public interface MoveTargetCheck {
+    /** Returns why a node could not run all of these tasks in addition to its own, or null if it could. */
+    @Nullable
+    String rejection(ClusterState state, List<Task> tasks, Node node);
+}

@@ -1,0 +1,122 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.Loop;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.StaleCopy;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReport;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Has the copies that moves left behind deleted when their retention ends. It waits while the volume's owner is not
+ * ready, because the copy may then be the only data that is left.
+ */
+public final class StaleCopyReaper implements Loop {
+    private static final Duration RETRY_DELAY = Duration.ofHours(1);
+
+    /** The volumes that have a copy with an expiry. */
+    private final Set<String> expiring = new TreeSet<>();
+
+    private boolean changed = true;
+    private @Nullable Instant wake;
+
+    public StaleCopyReaper(ClusterState state) {
+        state.volumes().values().forEach(this::track);
+    }
+
+    private void track(VolumeRecord volume) {
+        if (volume.getStaleCopiesList().stream().anyMatch(StaleCopy::hasExpiresAt)) {
+            expiring.add(volume.getName());
+            changed = true;
+        }
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        if (event.kind() == Kind.VOLUME) {
+            changed |= expiring.remove(event.id());
+        }
+        if (event.after() instanceof VolumeRecord volume) {
+            track(volume);
+        } else if (event.after() instanceof Node after && event.before() instanceof Node before) {
+            changed |= isReady(after) && !isReady(before);
+        }
+    }
+
+    private static boolean isReady(@Nullable Node node) {
+        return node != null && node.getStatus().getState() == NodeStatus.State.READY;
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        if (!changed && (wake == null || wake.isAfter(now))) {
+            return;
+        }
+        changed = false;
+        wake = null;
+        for (String name : expiring) {
+            if (transaction.isFull()) {
+                changed = true;
+                return;
+            }
+            VolumeRecord volume = transaction.state().volumes().get(name);
+            // An active move may be replacing one of the copies.
+            if (volume != null
+                    && !VolumeRecords.isMoving(volume)
+                    && isReady(transaction.state().nodes().get(volume.getNodeId()))) {
+                expire(transaction, now, volume);
+            }
+        }
+    }
+
+    private void expire(Transaction transaction, Instant now, VolumeRecord volume) {
+        VolumeRecord.Builder next = volume.toBuilder();
+        for (StaleCopy.Builder copy : next.getStaleCopiesBuilderList()) {
+            Instant expiry = ProtoTimes.instant(copy.getExpiresAt());
+            if (expiry.isAfter(now)) {
+                wake = wake == null || expiry.isBefore(wake) ? expiry : wake;
+            } else if (copy.hasExpiresAt()
+                    && isReady(transaction.state().nodes().get(copy.getNodeId()))) {
+                copy.setDeleting(true);
+            }
+        }
+        if (!next.build().equals(volume)) {
+            transaction.put(Kind.VOLUME, next.build());
+        }
+    }
+
+    /** Applies a node's report on the deletion of its copy. */
+    static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
+        if (report.getState() == VolumeReport.State.SUCCEEDED) {
+            transaction.put(Kind.VOLUME, VolumeRecords.withoutCopy(volume, report.getNodeId()));
+        } else if (report.getState() == VolumeReport.State.FAILED) {
+            transaction.put(Kind.VOLUME, withExpiry(volume, report.getNodeId(), now.plus(RETRY_DELAY)));
+        }
+    }
+
+    /** Sets when the copy on a node, if there is one, is deleted. */
+    static VolumeRecord withExpiry(VolumeRecord volume, String nodeId, Instant expiry) {
+        VolumeRecord.Builder next = volume.toBuilder();
+        for (StaleCopy.Builder copy : next.getStaleCopiesBuilderList()) {
+            if (copy.getNodeId().equals(nodeId)) {
+                copy.setExpiresAt(ProtoTimes.timestamp(expiry)).clearDeleting();
+            }
+        }
+        return next.build();
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return wake;
+    }
+}

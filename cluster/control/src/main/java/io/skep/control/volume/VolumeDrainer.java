@@ -1,0 +1,181 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeMove;
+import io.skep.wire.VolumeMove.Phase;
+import io.skep.wire.VolumeRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts moves for the pinned volumes of the tasks on drained nodes.
+ *
+ * <p>Its turn comes before the orchestrators', which leave a task on a drained node if its volume has such a move. If
+ * no node can take a volume, no move starts and the drain stops the task. After a failed move the task keeps running,
+ * and the other nodes are tried in turn. A cancelled move is not repeated.
+ */
+public final class VolumeDrainer implements Loop {
+    /** The pause after the moves to all possible targets have failed. */
+    static final Duration RETRY_DELAY = Duration.ofMinutes(5);
+
+    /** Planning reads all services and nodes, so changes other than a drain are collected for this long. */
+    private static final Duration REPLAN_DELAY = Duration.ofSeconds(1);
+
+    private final IdSource ids;
+    private final MoveTargetCheck check;
+    private final Set<String> drained = new HashSet<>();
+    private boolean urgent = true;
+    private boolean stale;
+    private @Nullable Instant wake;
+
+    public VolumeDrainer(ClusterState state, IdSource ids, MoveTargetCheck check) {
+        this.ids = ids;
+        this.check = check;
+        state.nodes().values().stream().filter(VolumeGroup::isDrained).forEach(node -> drained.add(node.getId()));
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        Event<Node> node = event.as(Kind.NODE);
+        if (node != null) {
+            urgent |= VolumeGroup.isDrained(node.after()) ? drained.add(node.id()) : drained.remove(node.id());
+        }
+        if (!drained.isEmpty() && state.volumes().size() > 0) {
+            stale |= switch (event.object()) {
+                case Node _ -> node != null && Nodes.affectsPlacement(node);
+                case VolumeRecord volume -> !VolumeRecords.isMoving(volume);
+                // A task that ends frees resources, and a new one may need a volume on a drained node.
+                case Task task -> event.before() == null || TaskStates.isTerminal(task);
+                default -> event.kind() == Kind.SERVICE;
+            };
+        }
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        if (urgent || (wake != null && !wake.isAfter(now))) {
+            urgent = false;
+            wake = null;
+            plan(transaction, now);
+        } else if (stale) {
+            wakeAt(now.plus(REPLAN_DELAY));
+        }
+        stale = false;
+    }
+
+    /** Ignores the transaction's budget, because the orchestrators would stop the tasks that it has not reached. */
+    private void plan(Transaction transaction, Instant now) {
+        ClusterState state = transaction.state();
+        Set<String> stranded = new TreeSet<>();
+        Map<String, Integer> incoming = new HashMap<>();
+        for (VolumeRecord volume : state.volumes().values()) {
+            VolumeMove move = volume.getMove();
+            if (VolumeRecords.isMoving(volume)) {
+                incoming.merge(move.getTargetId(), 1, Integer::sum);
+            } else if (move.getDraining() && !drained.contains(move.getSourceId())) {
+                VolumeRecord.Builder next = volume.toBuilder();
+                next.getMoveBuilder().clearDraining().clearTasksStay().clearFailedTargetIds();
+                transaction.put(Kind.VOLUME, next.build());
+            } else if (volume.getKind() == VolumeRecord.Kind.PINNED && drained.contains(volume.getNodeId())) {
+                stranded.add(volume.getName());
+            }
+        }
+        if (stranded.isEmpty()) {
+            return;
+        }
+        state = transaction.state();
+        VolumeGroup.Finder groups = new VolumeGroup.Finder(state);
+        Set<String> done = new HashSet<>();
+        for (String name : stranded) {
+            VolumeRecord volume = state.volumes().get(name);
+            if (volume != null && !done.contains(name)) {
+                VolumeGroup group = groups.of(List.of(volume));
+                group.volumes().forEach(member -> done.add(member.getName()));
+                if (!group.tasks().isEmpty() && group.obstacle(state) == null) {
+                    start(transaction, now, group, incoming);
+                }
+            }
+        }
+    }
+
+    private void start(Transaction transaction, Instant now, VolumeGroup group, Map<String, Integer> incoming) {
+        VolumeMove last = group.volumes().stream()
+                .map(VolumeRecord::getMove)
+                .filter(move -> move.getDraining() && move.getSourceId().equals(group.sourceId()))
+                .findFirst()
+                .orElse(VolumeMove.getDefaultInstance());
+        if (last.getPhase() == Phase.CANCELLED) {
+            return;
+        }
+        Instant nextRound = ProtoTimes.instant(last.getSince()).plus(RETRY_DELAY);
+        List<String> failed = last.getFailedTargetIdsList();
+        Node target = bestTarget(transaction.state(), group, failed, incoming);
+        if (target == null && !failed.isEmpty()) {
+            if (nextRound.isAfter(now)) {
+                wakeAt(nextRound);
+                return;
+            }
+            failed = List.of();
+            target = bestTarget(transaction.state(), group, failed, incoming);
+        }
+        if (target != null) {
+            incoming.merge(target.getId(), group.volumes().size(), Integer::sum);
+            group.start(
+                    transaction,
+                    now,
+                    VolumeMove.newBuilder()
+                            .setId(ids.nextId())
+                            .setTargetId(target.getId())
+                            .addAllFailedTargetIds(failed));
+        }
+    }
+
+    /** Returns the node with the fewest tasks and incoming volumes among those that can take a group, or null. */
+    private @Nullable Node bestTarget(
+            ClusterState state, VolumeGroup group, List<String> excluded, Map<String, Integer> incoming) {
+        record Candidate(Node node, long load) {}
+        return state.nodes().values().stream()
+                .filter(node -> !excluded.contains(node.getId()))
+                .map(node -> new Candidate(
+                        node,
+                        incoming.getOrDefault(node.getId(), 0)
+                                + state.tasksOfNode(node.getId()).stream()
+                                        .filter(TaskStates::isDesired)
+                                        .count()))
+                .sorted(Comparator.comparingLong(Candidate::load)
+                        .thenComparing(candidate -> candidate.node().getId()))
+                .map(Candidate::node)
+                .filter(node -> group.rejection(state, node, check) == null)
+                .findFirst()
+                .orElse(null);
+    }
+
+    private void wakeAt(Instant time) {
+        if (wake == null || time.isBefore(wake)) {
+            wake = time;
+        }
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return wake;
+    }
+}

@@ -1,0 +1,195 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.StaleCopy;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeMove;
+import io.skep.wire.VolumeRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Pinned volumes of one node that can only move together, because tasks connect them.
+ *
+ * @param volumes sorted by name
+ * @param tasks the newest desired task of each slot that mounts one of them, with its service's current placement
+ */
+record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks) {
+    static final Duration RETENTION_DEFAULT = Duration.ofDays(7);
+
+    /** Each record of a move names all its volumes, so the size of a log entry grows with the square of this. */
+    private static final int VOLUMES_MAX = 64;
+
+    /** Finds the groups in one state. Creating it reads all services. */
+    static final class Finder {
+        private final ClusterState state;
+        private final Map<String, List<Task>> tasksByVolume = new HashMap<>();
+
+        Finder(ClusterState state) {
+            this.state = state;
+            for (Service service : state.services().values()) {
+                if (service.getSpec().getTask().getContainer().getMountsCount() > 0 && !TaskStates.isGlobal(service)) {
+                    add(service);
+                }
+            }
+        }
+
+        private void add(Service service) {
+            Map<Long, Task> slots = new TreeMap<>();
+            state.tasksOfService(service.getId()).stream()
+                    .filter(task -> TaskStates.isDesired(task) && !TaskStates.isTerminal(task))
+                    .sorted(Comparator.comparing(TaskStates::createdAt).thenComparing(Task::getId))
+                    .forEach(task -> slots.put(task.getSlot(), task));
+            for (Task task : slots.values()) {
+                // Its replacement on the target will have the current spec.
+                Task next =
+                        task.toBuilder().setSpec(service.getSpec().getTask()).build();
+                for (NamedMount mount : NamedMount.of(next)) {
+                    tasksByVolume
+                            .computeIfAbsent(mount.name(), _ -> new ArrayList<>())
+                            .add(next);
+                }
+            }
+        }
+
+        /** Returns the smallest group that contains the volumes, which have one owner. */
+        VolumeGroup of(List<VolumeRecord> wanted) {
+            String sourceId = wanted.getFirst().getNodeId();
+            Map<String, VolumeRecord> volumes = new TreeMap<>();
+            Map<String, Task> tasks = new TreeMap<>();
+            Deque<VolumeRecord> open = new ArrayDeque<>(wanted);
+            for (VolumeRecord volume = open.poll(); volume != null; volume = open.poll()) {
+                if (volumes.put(volume.getName(), volume) != null) {
+                    continue;
+                }
+                for (Task task : tasksByVolume.getOrDefault(volume.getName(), List.of())) {
+                    if (tasks.put(task.getId(), task) == null) {
+                        VolumePlacement.of(state, task).volumes().stream()
+                                .filter(other -> other.getKind() == VolumeRecord.Kind.PINNED
+                                        && other.getNodeId().equals(sourceId))
+                                .forEach(open::add);
+                    }
+                }
+            }
+            return new VolumeGroup(sourceId, List.copyOf(volumes.values()), List.copyOf(tasks.values()));
+        }
+    }
+
+    /** Returns why the volumes cannot move to any node now, or null. */
+    @Nullable
+    String obstacle(ClusterState state) {
+        for (VolumeRecord volume : volumes) {
+            String name = volume.getName();
+            if (VolumeRecords.isMoving(volume)) {
+                return "volume " + name + " is already being moved to "
+                        + VolumeRecords.nodeName(state, volume.getMove().getTargetId())
+                        + "; wait, or run \"skep volume move " + name + " --cancel\"";
+            } else if (volume.getAmbiguous()) {
+                return "volume " + name + " exists on several nodes; choose one with \"skep volume adopt " + name
+                        + " --node NODE\"";
+            }
+        }
+        if (volumes.size() > VOLUMES_MAX) {
+            return "its tasks connect " + volumes.size() + " volumes, and at most " + VOLUMES_MAX
+                    + " can move together; remove some of these services or mounts first";
+        }
+        Node source = state.nodes().get(sourceId);
+        if (source == null || source.getStatus().getState() != NodeStatus.State.READY) {
+            return "its node " + VolumeRecords.ownerName(state, volumes.getFirst())
+                    + (source == null ? " was removed from the swarm;" : " is down; wait for the node, or")
+                    + " restore a backup";
+        }
+        String unsupported = unsupported(source);
+        return unsupported == null ? null : "its node " + DisplayFormat.name(source) + " " + unsupported;
+    }
+
+    /** Returns why a node cannot take the volumes and their tasks, or null. */
+    @Nullable
+    String rejection(ClusterState state, Node target, MoveTargetCheck check) {
+        String unsupported = unsupported(target);
+        if (unsupported != null) {
+            return "it " + unsupported;
+        } else if (target.getStatus().getState() != NodeStatus.State.READY) {
+            return "it is down; wait for it, or choose another node";
+        } else if (target.getSpec().getAvailability() != Availability.ACTIVE) {
+            return "it is " + (isDrained(target) ? "drained" : "paused") + "; activate it, or choose another node";
+        }
+        for (VolumeRecord volume : volumes) {
+            for (StaleCopy copy : volume.getStaleCopiesList()) {
+                boolean ofThisMove = VolumeRecords.isMoving(volume) && !copy.getDeleting();
+                if (!copy.getNodeId().equals(target.getId()) || ofThisMove) {
+                    continue;
+                }
+                if (copy.getDeleting()) {
+                    return "it is still deleting its old copy of volume " + volume.getName() + "; try again shortly";
+                } else if (!copy.hasExpiresAt()) {
+                    return "it has another copy of volume " + volume.getName() + "; delete that with \"skep volume rm "
+                            + volume.getName() + " --node " + DisplayFormat.shellQuote(DisplayFormat.name(target))
+                            + "\"";
+                }
+            }
+        }
+        String misfit = check.rejection(state, tasks, target);
+        return misfit == null ? null : misfit + "; change the service, or choose another node";
+    }
+
+    private static @Nullable String unsupported(Node node) {
+        if (!NodeCapabilities.isSkep(node)) {
+            return "runs Docker Engine, and a move needs Skep on both nodes; copy the data yourself and run"
+                    + " \"skep volume adopt\"";
+        }
+        return NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES
+                ? "runs a Skep version without volume moves; upgrade it"
+                : null;
+    }
+
+    static boolean isDrained(@Nullable Node node) {
+        return node != null && node.getSpec().getAvailability() == Availability.DRAIN;
+    }
+
+    /** Writes a new move into the records. */
+    void start(Transaction transaction, Instant now, VolumeMove.Builder move) {
+        boolean draining = isDrained(transaction.state().nodes().get(sourceId));
+        // Tasks that a drain has stopped do not start there again.
+        boolean tasksStay = !draining
+                || tasks.stream().anyMatch(task -> task.getNodeId().equals(sourceId))
+                || volumes.stream().anyMatch(volume -> volume.getMove().getTasksStay());
+        move.setSourceId(sourceId)
+                .setPhase(VolumeMove.Phase.WAITING)
+                .setStartedAt(ProtoTimes.timestamp(now))
+                .setSince(ProtoTimes.timestamp(now))
+                .setDraining(draining)
+                .setTasksStay(tasksStay);
+        if (!move.hasRetention()) {
+            move.setRetention(ProtoTimes.toProto(RETENTION_DEFAULT));
+        }
+        for (VolumeRecord volume : volumes) {
+            move.addVolumesBuilder().setName(volume.getName()).setGeneration(volume.getGeneration());
+            if (VolumeRecords.hasStaleCopy(volume, move.getTargetId())) {
+                move.addRetainedOnTarget(volume.getName());
+            }
+        }
+        volumes.forEach(volume ->
+                transaction.put(Kind.VOLUME, volume.toBuilder().setMove(move).build()));
+    }
+}

@@ -1,0 +1,208 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeMove;
+import io.skep.wire.VolumeMove.Phase;
+import io.skep.wire.VolumeRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Advances volume moves through their phases. All state is in the records, so a new leader continues.
+ *
+ * <pre>
+ * WAITING --> COPYING --> STOPPING --> FINAL_COPY --> COMPLETED
+ *    ^___________|____________|____________|  a node or the connection is lost
+ * </pre>
+ *
+ * <p>The nodes' reports cause the other transitions; see {@link Move}. A node takes part in at most
+ * {@value #MOVES_PER_NODE_MAX} moves at a time, and the others wait.
+ */
+public final class VolumeMover implements Loop {
+    /** How long a move waits for a node that is down. It covers a reboot. */
+    static final Duration NODE_WAIT_MAX = Duration.ofMinutes(5);
+
+    private static final int MOVES_PER_NODE_MAX = 2;
+
+    private final MoveTargetCheck check;
+
+    /** The volumes with an active move. */
+    private final Set<String> moving = new TreeSet<>();
+
+    private boolean changed = true;
+    private @Nullable Instant wake;
+
+    public VolumeMover(ClusterState state, MoveTargetCheck check) {
+        this.check = check;
+        state.volumes().values().stream()
+                .filter(VolumeRecords::isMoving)
+                .forEach(volume -> moving.add(volume.getName()));
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        if (event.kind() == Kind.VOLUME) {
+            changed |= moving.remove(event.id());
+            if (event.after() instanceof VolumeRecord volume && VolumeRecords.isMoving(volume)) {
+                changed |= moving.add(event.id());
+            }
+        } else if (!moving.isEmpty()) {
+            Event<Node> node = event.as(Kind.NODE);
+            changed |= (node != null && Nodes.affectsPlacement(node))
+                    || (event.object() instanceof Task task && task.getVolumeClaimsCount() > 0);
+        }
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        if (!changed && (wake == null || wake.isAfter(now))) {
+            return;
+        }
+        changed = false;
+        wake = null;
+        ClusterState state = transaction.state();
+        List<VolumeMove> moves = moving.stream()
+                .map(name -> state.volumes().get(name))
+                .filter(Objects::nonNull)
+                .map(VolumeRecord::getMove)
+                .distinct()
+                .sorted(Comparator.comparing(move -> ProtoTimes.instant(move.getStartedAt())))
+                .toList();
+        Map<String, Integer> running = new HashMap<>();
+        moves.stream().filter(move -> move.getPhase() != Phase.WAITING).forEach(move -> count(running, move));
+        for (VolumeMove move : moves) {
+            if (transaction.isFull()) {
+                changed = true;
+                return;
+            }
+            advance(transaction, now, move, running);
+        }
+    }
+
+    private static void count(Map<String, Integer> running, VolumeMove move) {
+        running.merge(move.getSourceId(), 1, Integer::sum);
+        running.merge(move.getTargetId(), 1, Integer::sum);
+    }
+
+    private void advance(Transaction transaction, Instant now, VolumeMove state, Map<String, Integer> running) {
+        ClusterState cluster = transaction.state();
+        Move move = new Move(transaction, now, state);
+        Node source = cluster.nodes().get(state.getSourceId());
+        Node target = cluster.nodes().get(state.getTargetId());
+        if (source == null || target == null) {
+            move.end(
+                    Phase.FAILED, "the " + (source == null ? "source" : "target") + " node was removed from the swarm");
+            return;
+        }
+        Node down = isDown(source) ? source : isDown(target) ? target : null;
+        if (state.getDraining() != VolumeGroup.isDrained(source)) {
+            move.update(state.toBuilder()
+                    .setDraining(!state.getDraining())
+                    .setTasksStay(state.getTasksStay() || state.getDraining()));
+        } else if (!move.isIntact()) {
+            move.end(Phase.FAILED, "the volume was restored, released or removed during the move");
+        } else if (VolumeGroup.isDrained(target)) {
+            move.end(Phase.FAILED, "node " + DisplayFormat.name(target) + " was drained");
+        } else if (down != null) {
+            awaitNode(move, state, now, "node " + DisplayFormat.name(down) + " is down");
+        } else if (state.getPhase() == Phase.WAITING) {
+            startAttempt(cluster, move, state, now, running);
+        } else if (state.getPhase() == Phase.COPYING && state.getCaughtUp()) {
+            hold(cluster, move, state, target);
+        } else if (state.getPhase() == Phase.STOPPING && haveStopped(cluster, state)) {
+            move.startFinalCopy();
+        }
+    }
+
+    private static boolean isDown(Node node) {
+        return node.getStatus().getState() == NodeStatus.State.DOWN;
+    }
+
+    private void awaitNode(Move move, VolumeMove state, Instant now, String problem) {
+        if (state.getPhase() != Phase.WAITING || !state.getError().equals(problem)) {
+            move.retry(problem);
+        } else if (isDue(ProtoTimes.instant(state.getSince()).plus(NODE_WAIT_MAX), now)) {
+            move.end(Phase.FAILED, problem + ", and did not return within " + DisplayFormat.duration(NODE_WAIT_MAX));
+        }
+    }
+
+    private void startAttempt(
+            ClusterState cluster, Move move, VolumeMove state, Instant now, Map<String, Integer> running) {
+        if (isDue(ProtoTimes.instant(state.getSince()).plusSeconds(state.getAttempt()), now)
+                && running.getOrDefault(state.getSourceId(), 0) < MOVES_PER_NODE_MAX
+                && running.getOrDefault(state.getTargetId(), 0) < MOVES_PER_NODE_MAX) {
+            List<String> relays = relays(cluster, state);
+            if (!relays.isEmpty()) {
+                count(running, state);
+                move.startAttempt(relays.get(state.getAttempt() % relays.size()));
+            }
+        }
+    }
+
+    /** Returns the managers, with those of the move first: through them the data crosses the network only once. */
+    private static List<String> relays(ClusterState cluster, VolumeMove move) {
+        return cluster.nodes().values().stream()
+                .filter(node -> node.getRole() == NodeRole.MANAGER && !isDown(node))
+                .map(Node::getId)
+                .sorted(Comparator.comparing((String id) -> !id.equals(move.getTargetId()))
+                        .thenComparing(id -> !id.equals(move.getSourceId()))
+                        .thenComparing(Comparator.naturalOrder()))
+                .toList();
+    }
+
+    /** Stops the tasks only if they can start on the target, which may have changed during a long copy. */
+    private void hold(ClusterState cluster, Move move, VolumeMove state, Node target) {
+        List<VolumeRecord> volumes = Move.records(cluster, state);
+        if (volumes.stream().anyMatch(VolumeRecord::hasHold)
+                || target.getStatus().getState() != NodeStatus.State.READY) {
+            return;
+        }
+        VolumeGroup group = new VolumeGroup.Finder(cluster).of(volumes);
+        String rejection = group.rejection(cluster, target, check);
+        if (group.volumes().size() != volumes.size()) {
+            move.end(Phase.FAILED, "a task got another pinned volume during the move; start the move again");
+        } else if (rejection != null) {
+            move.end(Phase.FAILED, "node " + DisplayFormat.name(target) + ": " + rejection);
+        } else {
+            move.hold();
+        }
+    }
+
+    /** Tasks on other nodes, which may be down, use other copies. */
+    private static boolean haveStopped(ClusterState cluster, VolumeMove move) {
+        return Move.names(move).stream()
+                .flatMap(name -> VolumeRecords.activeTasks(cluster, name).stream())
+                .noneMatch(task -> task.getNodeId().equals(move.getSourceId()));
+    }
+
+    private boolean isDue(Instant deadline, Instant now) {
+        if (deadline.isAfter(now) && (wake == null || deadline.isBefore(wake))) {
+            wake = deadline;
+        }
+        return !deadline.isAfter(now);
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return wake;
+    }
+}

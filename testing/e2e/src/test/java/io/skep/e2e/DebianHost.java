@@ -1,85 +1,130 @@
 package io.skep.e2e;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
-/** A host with a disposable root file system, systemd and sshd, for installing packages. Its user is {@code pi}. */
+/**
+ * A host of a {@link DebianLab}: a disposable root file system with systemd, sshd, sudo and containerd, but no Java.
+ *
+ * <p>The lab's key logs in as {@code root} and as {@code pi}, who may use sudo without a password. apt has no sources,
+ * so it installs only local files. {@code SKEP_TRAIN=no} is set everywhere, so an installation builds no AOT cache.
+ * {@code /var/lib/skep}, {@code /var/lib/docker}, {@code /etc/skep} and {@code /etc/docker} are mount points.
+ */
 final class DebianHost {
     private static final Path BOOT = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data/boot");
 
-    /** Where {@code bin/test} has put the packages of sshd. */
+    /** Where {@code bin/test} has put the packages of sshd and sudo. */
     private static final Path SSHD =
             Path.of(System.getProperty("skep.newer.docker")).resolveSibling("sshd");
 
-    private final Lab lab;
+    private final DebianLab lab;
     private final LabHost host;
 
-    DebianHost(Lab lab) throws IOException {
+    DebianHost(DebianLab lab, LabHost host) {
         this.lab = lab;
-        host = lab.add(1);
-        lab.hosts("start", "1", "--", BOOT.toString(), directory().toString(), lab.hosts("cgroup", "1"));
-        Await.until(
-                "systemd has started",
-                LabSwarm.SOON,
-                () -> Files.exists(directory().resolve("systemd.pid"))
-                        && shell("systemctl is-active multi-user.target").status() == 0,
-                () -> Shell.run("cat", host.log().toString()).out());
-        startSshd();
+        this.host = host;
     }
 
-    private void startSshd() throws IOException {
-        Shell.run("cp", "-r", SSHD.toString(), directory().toString()).expect();
+    /** Starts systemd and sshd, and Docker Engine if the host is to have it. */
+    void boot(boolean withDocker) {
+        String number = String.valueOf(host.number());
+        String cgroup = lab.network().hosts("cgroup", number);
+        lab.network()
+                .hosts(
+                        "start",
+                        number,
+                        "--",
+                        BOOT.toString(),
+                        directory().toString(),
+                        cgroup,
+                        withDocker ? "docker" : "");
+        Await.until(
+                "systemd has started on " + name(),
+                Duration.ofMinutes(2),
+                () -> Files.exists(directory().resolve("systemd.pid"))
+                        && shell("systemctl start multi-user.target").status() == 0,
+                () -> Shell.run("cat", host.log().toString()).out());
+        Shell.run(
+                        "cp",
+                        "-r",
+                        SSHD.toString(),
+                        lab.key().toString(),
+                        lab.key() + ".pub",
+                        directory().toString())
+                .expect();
         shell("""
-                ssh-keygen -q -t ed25519 -N '' -f key
                 useradd --create-home --password '*' pi
+                usermod --password '*' root
                 install -D -m 644 key.pub ~pi/.ssh/authorized_keys
+                install -D -m 644 key.pub ~root/.ssh/authorized_keys
                 for package in sshd/*.deb; do dpkg-deb --fsys-tarfile $package | tar -x -C / --keep-directory-symlink; done
                 id sshd || useradd --system sshd
-                ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
-                echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >known_hosts
-                echo 'KexAlgorithms curve25519-sha256' >/etc/ssh/sshd_config
+                install -m 600 key /etc/ssh/ssh_host_ed25519_key
+                printf '%s\\n' 'KexAlgorithms curve25519-sha256' 'Ciphers aes128-gcm@openssh.com' 'SetEnv SKEP_TRAIN=no' \\
+                  'Subsystem sftp internal-sftp' >/etc/ssh/sshd_config
+                printf '%s\\n' 'Defaults env_keep += SKEP_TRAIN' 'pi ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/pi
+                systemctl set-environment SKEP_TRAIN=no
                 systemctl start ssh.service
                 """).expect();
-        // The docker command has no way to give options to ssh.
-        Path ssh = Files.writeString(directory().resolve("ssh"), """
-                #!/bin/sh
-                cd "${0%/*}"
-                exec /usr/bin/ssh -F none -i key -o IdentitiesOnly=yes -o BatchMode=yes -o UserKnownHostsFile=known_hosts "$@"
-                """);
-        Files.setPosixFilePermissions(ssh, PosixFilePermissions.fromString("rwx------"));
+        if (withDocker) {
+            shell("systemctl start docker || { journalctl -u docker -u containerd -n 40; false; }")
+                    .expect();
+        }
     }
 
-    /** Returns the folder that the board shares with this machine. */
+    /** Returns the host name, which the lab's ssh also resolves. */
+    String name() {
+        return host.name();
+    }
+
+    String address() {
+        return host.address();
+    }
+
+    /** Returns the underlying host, to disconnect it or change its address. */
+    LabHost machine() {
+        return host;
+    }
+
+    /** Returns the directory that the host shares with this machine. */
     Path directory() {
         return host.directory();
     }
 
-    /** Runs lines of bash as root on the board, in {@link #directory}, up to the first that fails. */
+    /** Runs lines of bash as root on the host, in {@link #directory}, up to the first that fails. */
     Shell.Result shell(String lines) {
-        String enter =
-                "exec nsenter --all --target \"$(cat $0/systemd.pid)\" env -i -C $0 PATH=/usr/sbin:/usr/bin bash -ec \"$1\"";
+        String enter = "exec nsenter --all --target \"$(cat $0/systemd.pid)\""
+                + " env -i -C $0 PATH=/usr/sbin:/usr/bin SKEP_TRAIN=no bash -ec \"$1\"";
         return Shell.run(
                 Duration.ofMinutes(5),
-                lab.environment(),
-                List.of(lab.tool(), "exec", "1", "sh", "-c", enter, directory().toString(), lines));
+                lab.network().environment(),
+                List.of(
+                        lab.network().tool(),
+                        "exec",
+                        String.valueOf(host.number()),
+                        "sh",
+                        "-c",
+                        enter,
+                        directory().toString(),
+                        lines));
     }
 
-    /** Runs the docker CLI of this machine against the board, over ssh. */
+    /** Runs the docker CLI of this machine against the host, over ssh as {@code pi}. */
     Shell.Result docker(String... arguments) {
-        List<String> command = new ArrayList<>(List.of(lab.cli()));
+        return dockerAs("pi", arguments);
+    }
+
+    /** Runs the docker CLI of this machine against the host, over ssh as {@code root}. */
+    Shell.Result dockerAsRoot(String... arguments) {
+        return dockerAs("root", arguments);
+    }
+
+    private Shell.Result dockerAs(String user, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(lab.network().cli(), "-H", "ssh://" + user + "@" + address()));
         command.addAll(List.of(arguments));
-        return Shell.run(
-                Shell.COMMAND_TIMEOUT,
-                Map.of(
-                        "DOCKER_HOST", "ssh://pi@" + host.address(),
-                        "DOCKER_CONFIG", lab.state() + "/docker-config",
-                        "PATH", directory() + ":" + System.getenv("PATH")),
-                command);
+        return Shell.run(Shell.COMMAND_TIMEOUT, lab.environment(), command);
     }
 }

@@ -34,10 +34,12 @@ class InstallTest {
 
     @Test
     void theDebianPackageIsInstalledUsedOverSshUpgradedAndPurged() throws IOException {
-        try (Lab lab = new Lab("deb", "10.62.3")) {
-            DebianHost board = new DebianHost(lab);
+        try (DebianLab lab = new DebianLab("deb", "10.62.3")) {
+            DebianHost board = lab.addBare(1).getFirst();
             Files.copy(folder.resolve(PACKAGE), board.directory().resolve("skep.deb"));
-            assertThat(board.shell("dpkg --install skep.deb 2>&1").expect()).doesNotContain("skep: ");
+            assertThat(board.shell("SKEP_TRAIN=yes dpkg --install skep.deb 2>&1")
+                            .expect())
+                    .doesNotContain("skep: ");
             assertThat(board.shell("systemctl is-enabled skepd.{socket,service}; systemctl is-active skepd")
                             .lines())
                     .containsExactly("enabled", "enabled", "active");

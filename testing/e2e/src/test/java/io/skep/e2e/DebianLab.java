@@ -1,0 +1,146 @@
+package io.skep.e2e;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A lab of {@link DebianHost}s and an administrator's laptop that reaches them over ssh.
+ *
+ * <p>The laptop is this machine with its own home directory and {@code PATH}. Its {@code ssh} and {@code scp} have the
+ * key, know the hosts by name and by address, and log in as root by default.
+ */
+final class DebianLab implements AutoCloseable {
+    private static final Path HOME = Path.of(System.getProperty("skep.home"));
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+    private final Lab network;
+    private final Path laptop;
+
+    /** Creates a lab without hosts; the parameters are those of {@link Lab#Lab(String, String)}. */
+    DebianLab(String prefix, String net) throws IOException {
+        network = new Lab(prefix, net);
+        laptop = network.state().resolve("laptop");
+        Shell.run("rm", "-rf", laptop.toString()).expect();
+        Path ssh = Files.createDirectories(laptop.resolve(".ssh"));
+        Shell.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key().toString())
+                .expect();
+        // One key pair is both the user's key and every host's.
+        Files.writeString(ssh.resolve("known_hosts"), "* " + Files.readString(ssh.resolve("key.pub")));
+        Files.writeString(ssh.resolve("config"), """
+                IdentityFile %1$s/key
+                IdentitiesOnly yes
+                BatchMode yes
+                UserKnownHostsFile %1$s/known_hosts
+                """.formatted(ssh));
+        // OpenSSH ignores $HOME, and the docker CLI cannot pass options to it.
+        Path bin = Files.createDirectories(laptop.resolve("bin"));
+        for (String program : List.of("ssh", "scp")) {
+            Path wrapper = Files.writeString(
+                    bin.resolve(program), "#!/bin/sh\nexec /usr/bin/%s -F %s/config \"$@\"\n".formatted(program, ssh));
+            Files.setPosixFilePermissions(wrapper, PosixFilePermissions.fromString("rwx------"));
+        }
+    }
+
+    /**
+     * Returns a directory with uncompressed packages of the current build, for this machine's architecture:
+     * {@code skep-amd64.deb} and {@code skep-x64.tar.gz}, or their ARM64 counterparts. They are built once per build.
+     */
+    static Path packages() {
+        EngineKind.skepd();
+        return Path.of(Shell.run(TIMEOUT, Map.of(), List.of("bash", "-ec", """
+                        cd "$0/target"
+                        exec 9>test-packages.lock
+                        flock 9
+                        directory=$PWD/test-packages/$(readlink dist/current)
+                        if [ ! -e "$directory/complete" ] ||
+                          [ -n "$(find ../bin ../packaging -newer "$directory/complete" -print -quit)" ]; then
+                          rm -rf test-packages
+                          mkdir -p "$directory"
+                          ../bin/package --fast --with-java --deb "$directory/skep.tar.gz" >&2
+                          touch "$directory/complete"
+                        fi
+                        echo "$directory"
+                        """, HOME.toString()))
+                .expect());
+    }
+
+    /** Boots hosts without Docker, in parallel. */
+    List<DebianHost> addBare(int... numbers) {
+        return add(false, numbers);
+    }
+
+    /** Boots hosts on which Debian's Docker Engine runs as a systemd service, in parallel. */
+    List<DebianHost> addWithDocker(int... numbers) {
+        return add(true, numbers);
+    }
+
+    private List<DebianHost> add(boolean withDocker, int... numbers) {
+        List<DebianHost> added = Arrays.stream(numbers)
+                .mapToObj(number -> new DebianHost(this, network.add(number)))
+                .toList();
+        added.forEach(host -> addSshName(host.name(), host.address()));
+        CompletableFuture.allOf(added.stream()
+                        .map(host ->
+                                CompletableFuture.runAsync(() -> host.boot(withDocker), Thread::startVirtualThread))
+                        .toArray(CompletableFuture[]::new))
+                .join();
+        return added;
+    }
+
+    /** Makes the laptop's ssh resolve a name to an address. */
+    void addSshName(String name, String address) {
+        try {
+            Files.writeString(
+                    laptop.resolve(".ssh/config"),
+                    "Host %s\n  HostName %s\n".formatted(name, address),
+                    StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    Lab network() {
+        return network;
+    }
+
+    /** Returns an image archive with {@code bb:1} and {@code bb:2}. */
+    Path image() {
+        return network.image();
+    }
+
+    /** Returns the laptop's home directory. */
+    Path laptop() {
+        return laptop;
+    }
+
+    Path key() {
+        return laptop.resolve(".ssh/key");
+    }
+
+    /** Returns the environment of commands on the laptop; {@code skep} is this checkout's. */
+    Map<String, String> environment() {
+        return Map.of(
+                "HOME", laptop.toString(),
+                "DOCKER_CONFIG", laptop + "/.docker",
+                "PATH", laptop + "/bin:" + System.getenv("PATH") + ":" + HOME + "/bin");
+    }
+
+    /** Runs lines of bash on the laptop, in its home directory, up to the first that fails. */
+    Shell.Result shell(String lines) {
+        return Shell.run(TIMEOUT, environment(), List.of("env", "-C", laptop.toString(), "bash", "-ec", lines));
+    }
+
+    @Override
+    public void close() {
+        network.close();
+    }
+}

@@ -22,6 +22,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
         LOCAL_BACKUP,
         PORT_CONFLICT,
         REPAIR_FAILED,
+        SHARED_VOLUME_ROOT,
         SUBNET_COLLISION;
 
         public String id() {

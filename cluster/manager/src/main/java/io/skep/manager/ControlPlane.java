@@ -16,6 +16,7 @@ import io.skep.manager.dispatcher.ManagerList;
 import io.skep.manager.dispatcher.NetworkAttachmentService;
 import io.skep.manager.dispatcher.SessionReporter;
 import io.skep.manager.dispatcher.StatusReports;
+import io.skep.manager.dispatcher.VolumeLeaseService;
 import io.skep.manager.leader.CommandRouter;
 import io.skep.manager.leader.CommittedResult;
 import io.skep.manager.leader.LeaderRuntime;
@@ -112,6 +113,7 @@ public final class ControlPlane implements AutoCloseable {
                 withAuthorization(new DispatcherService(ports, dispatcher, duplicates, statuses, router)::definition),
                 withAuthorization(duplicates),
                 withAuthorization(new NetworkAttachmentService(ports.store()::state, router, ports.ids())),
+                withAuthorization(new VolumeLeaseService(router)),
                 withAuthorization(new LogBrokerService(logs)),
                 withAuthorization(new LogRelayService(logs)),
                 withAuthorization(new NodeCallsService(calls)),

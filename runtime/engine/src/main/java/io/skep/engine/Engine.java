@@ -27,9 +27,11 @@ import io.skep.engine.runtime.RuntimeVersion;
 import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
 import io.skep.engine.volume.ImageMounts;
+import io.skep.engine.volume.SharedRoot;
 import io.skep.engine.volume.VolumeMounts;
 import io.skep.engine.volume.VolumePlugins;
 import io.skep.engine.volume.Volumes;
+import io.skep.engine.volume.WriterFences;
 import io.skep.engine.workspace.BuildWorkspace;
 import io.skep.engine.workspace.CacheDirectories;
 import io.skep.engine.workspace.LayerCache;
@@ -115,6 +117,7 @@ public final class Engine implements AutoCloseable {
             Thread.ofPlatform().daemon().name("engine-timer").factory());
     private final VolumePlugins volumePlugins =
             new VolumePlugins(VolumePlugins.SOCKETS, VolumePlugins.SPECS, loops, executor);
+    private final WriterFences fences;
     private final CacheDirectories cacheDirectories;
     private final AtomicReference<LayerCache> layerCache = new AtomicReference<>();
     private volatile @Nullable Connections connections;
@@ -140,6 +143,10 @@ public final class Engine implements AutoCloseable {
                 settings.buildCacheBytes());
         requireLinux();
         cgroupParent = CgroupParent.of(settings.cgroupParent());
+        fences = new WriterFences(
+                settings.execRoot().resolve("fences"),
+                new SharedRoot(settings.sharedVolumeRoot().orElse(null), conditions),
+                cgroupParent);
         runtimes = Runtimes.of(
                 settings.runtimes(),
                 settings.defaultRuntime(),
@@ -170,6 +177,13 @@ public final class Engine implements AutoCloseable {
             }
         }
         executor.execute(this::start);
+        if (settings.sharedVolumeRoot().isPresent()) {
+            var _ = timer.scheduleWithFixedDelay(
+                    () -> executor.execute(fences.root()::check),
+                    0,
+                    SharedRoot.CHECK_PERIOD.toMillis(),
+                    TimeUnit.MILLISECONDS);
+        }
     }
 
     public NodeConditions conditions() {
@@ -259,8 +273,13 @@ public final class Engine implements AutoCloseable {
         LayerStore layers = new LayerStore(containerd, LayerStore.usableSnapshotter(containerd));
         ContainerRecordStore folder = new ContainerRecordStore(root.resolve("containers"));
         ImageStore store = new ImageStore(containerd, layers, InstantSource.system());
-        Volumes volumes =
-                new Volumes(root.resolve("volumes"), volumePlugins, executor, InstantSource.system(), events::publish);
+        Volumes volumes = new Volumes(
+                root.resolve("volumes"),
+                volumePlugins,
+                fences.root(),
+                executor,
+                InstantSource.system(),
+                events::publish);
         Networks networks = new Networks(
                 root.resolve("networks"),
                 settings.execRoot(),
@@ -284,6 +303,7 @@ public final class Engine implements AutoCloseable {
                 networking,
                 new VolumeMounts(
                         volumes,
+                        fences,
                         new ImageMounts(containerd, layers, store),
                         settings.execRoot().resolve("mounts"),
                         executor),
@@ -410,6 +430,11 @@ public final class Engine implements AutoCloseable {
     /** Returns the volumes; waits for the engine to start. */
     public Volumes volumes() {
         return started().volumes();
+    }
+
+    /** Returns the fences of the tasks that write to shared volumes, without waiting for the engine. */
+    public WriterFences fences() {
+        return fences;
     }
 
     /** Returns the names of the volume drivers. Waits neither for the engine nor for a plugin. */

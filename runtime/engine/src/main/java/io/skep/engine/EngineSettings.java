@@ -5,6 +5,7 @@ import io.skep.engine.record.HostConfig;
 import io.skep.network.NetworkSettings;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The engine's configuration.
@@ -20,6 +21,7 @@ import java.util.Map;
  * @param networks network defaults
  * @param containers container defaults; Docker's defaults apply to unset fields
  * @param buildCacheBytes size limit of the build cache
+ * @param sharedVolumeRoot the directory of shared volumes, on a cluster file system
  */
 public record EngineSettings(
         Path dataRoot,
@@ -31,7 +33,8 @@ public record EngineSettings(
         RegistrySettings registries,
         NetworkSettings networks,
         HostConfig containers,
-        long buildCacheBytes) {
+        long buildCacheBytes,
+        Optional<Path> sharedVolumeRoot) {
     /** Room for what builds keep, unless a user says otherwise. */
     public static final long BUILD_CACHE_BYTES = 10L << 30;
 

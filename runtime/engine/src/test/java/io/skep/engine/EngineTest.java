@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -56,7 +57,8 @@ final class EngineTest {
                 RegistrySettings.DEFAULT,
                 NetworkSettings.DEFAULT,
                 HostConfig.getDefaultInstance(),
-                EngineSettings.BUILD_CACHE_BYTES);
+                EngineSettings.BUILD_CACHE_BYTES,
+                Optional.empty());
     }
 
     @Test
@@ -98,7 +100,8 @@ final class EngineTest {
                         usual.registries(),
                         usual.networks(),
                         usual.containers(),
-                        usual.buildCacheBytes()),
+                        usual.buildCacheBytes(),
+                        usual.sharedVolumeRoot()),
                 new NodeConditions(InstantSource.system()))) {
             byte[] root = new Tar()
                     .directory("bin")

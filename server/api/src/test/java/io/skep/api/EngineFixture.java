@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** A real engine in its own directory, with the API on a unix socket there. */
 public final class EngineFixture implements AutoCloseable {
@@ -56,7 +57,8 @@ public final class EngineFixture implements AutoCloseable {
                 RegistrySettings.DEFAULT,
                 NetworkSettings.DEFAULT,
                 HostConfig.getDefaultInstance(),
-                EngineSettings.BUILD_CACHE_BYTES);
+                EngineSettings.BUILD_CACHE_BYTES,
+                Optional.empty());
     }
 
     public Path socket() {

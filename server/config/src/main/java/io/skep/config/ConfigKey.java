@@ -50,6 +50,13 @@ enum ConfigKey {
             Type.STRING,
             "DIR",
             "root directory of runtime state, which need not survive a reboot"),
+    SHARED_VOLUME_ROOT(
+            "shared-volume-root",
+            "",
+            "--shared-volume-root",
+            Type.STRING,
+            "DIR",
+            "directory on a cluster file system for the volumes labelled io.skep.volume=shared"),
     PIDFILE("pidfile", "-p", "--pidfile", Type.STRING, "FILE", "path of the PID file"),
     LABELS("labels", "", "--label", Type.STRINGS, "KEY=VALUE", "engine label, usable in placement constraints"),
     NODE_GENERIC_RESOURCES(

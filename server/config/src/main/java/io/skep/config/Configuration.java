@@ -125,6 +125,7 @@ public record Configuration(
      * @param cgroupParent the default parent cgroup of containers, or empty
      * @param containers the default container settings
      * @param buildCacheBytes the size limit of the build cache
+     * @param sharedVolumeRoot the directory of shared volumes, on a cluster file system
      */
     public record Engine(
             boolean enabled,
@@ -135,7 +136,8 @@ public record Configuration(
             RegistrySettings registries,
             NetworkSettings networks,
             HostConfig containers,
-            long buildCacheBytes) {
+            long buildCacheBytes,
+            Optional<Path> sharedVolumeRoot) {
         public Engine {
             runtimes = Map.copyOf(runtimes);
         }

@@ -398,7 +398,13 @@ final class ConfigurationResolver {
                 registries(),
                 networks(),
                 new ContainerDefaults(this).resolve(),
-                buildCacheBytes());
+                buildCacheBytes(),
+                sharedVolumeRoot());
+    }
+
+    private Optional<Path> sharedVolumeRoot() {
+        String root = single(ConfigKey.SHARED_VOLUME_ROOT, "", DEFAULT).text();
+        return root.isEmpty() ? Optional.empty() : Optional.of(absolute(ConfigKey.SHARED_VOLUME_ROOT, root));
     }
 
     private long buildCacheBytes() {

@@ -51,6 +51,7 @@ class ConfigurationTest {
               "min-api-version": "1.44",
               "data-root": "/srv/skep",
               "exec-root": "/run/other",
+              "shared-volume-root": "/mnt/pool/skep",
               "pidfile": "/run/other.pid",
               "labels": ["zone=a", "disk=ssd=fast"],
               "node-generic-resources": ["gpu=UUID1", "gpu=UUID2", "slots=3"],
@@ -211,7 +212,8 @@ class ConfigurationTest {
                             .addSecurityOpt("no-new-privileges")
                             .addSecurityOpt("seccomp=unconfined")
                             .build(),
-                    2L << 30));
+                    2L << 30,
+                    Optional.of(Path.of("/mnt/pool/skep"))));
 
     private static final HostEnvironment LINUX = new HostEnvironment(Map.of(), false, Path.of("/root"), false);
 
@@ -256,7 +258,8 @@ class ConfigurationTest {
                                         .setShmSize(64 << 20)
                                         .setIpcMode("private")
                                         .build(),
-                                10L << 30)));
+                                10L << 30,
+                                Optional.empty())));
     }
 
     @Test
@@ -298,6 +301,7 @@ class ConfigurationTest {
                 "--insecure-plain-tcp",
                 "--data-root=/srv/skep",
                 "--exec-root=/run/other",
+                "--shared-volume-root=/mnt/pool/skep",
                 "-p",
                 "/run/other.pid",
                 "--label=zone=a",

@@ -191,7 +191,8 @@ final class Daemon {
                 wanted.registries(),
                 wanted.networks(),
                 wanted.containers(),
-                wanted.buildCacheBytes());
+                wanted.buildCacheBytes(),
+                wanted.sharedVolumeRoot());
         try {
             return register("engine", new Engine(settings, conditions));
         } catch (EngineException | IOException e) {

@@ -44,6 +44,11 @@ final class EngineController implements TaskController {
     private volatile Task task;
     private volatile @Nullable Container container;
 
+    /** Whether the image was pulled. A task that then waits for a volume does not pull it every second. */
+    private volatile boolean pulled;
+
+    private volatile String pullFailure = "";
+
     /** Makes the controller of any task: one that cannot run here may still have to be removed. */
     EngineController(EngineExecutor executor, Task task) {
         this.executor = executor;
@@ -114,6 +119,12 @@ final class EngineController implements TaskController {
                 ended.completeExceptionally(e);
             }
         });
+        var _ = ended.whenComplete((_, failure) -> {
+            boolean retried = failure instanceof TaskFailure known && known.isTemporary();
+            if (cancellation.requested || (failure != null && !retried)) {
+                executor.sharedVolumes().release(taskId);
+            }
+        });
         return TaskOperation.of(ended, cancellation::cancel);
     }
 
@@ -168,14 +179,20 @@ final class EngineController implements TaskController {
             throw TaskFailure.temporary("the host is shutting down");
         }
         TaskContainer wanted = TaskContainer.of(task, executor.node());
-        requireMountSources(wanted.create().getHostConfig(), cancellation);
+        CreateContainer create = SharedVolumeAccess.withLabels(wanted.create(), task);
+        requireMountSources(create.getHostConfig(), cancellation);
         executor.volumes().require(task);
-        String failure = pull(wanted, cancellation);
+        if (!pulled) {
+            pullFailure = pull(wanted, cancellation);
+            pulled = true;
+        }
         cancellation.check();
+        String failure = pullFailure;
         // A pull can take minutes.
         executor.volumes().require(task);
+        // Before the container is created, which fills an empty volume from the image.
+        cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
         List<Mount> files = executor.files().write(task, executor.node());
-        CreateContainer create = wanted.create();
         if (!files.isEmpty()) {
             CreateContainer.Builder more = create.toBuilder();
             more.getHostConfigBuilder().addAllMounts(files);
@@ -232,6 +249,7 @@ final class EngineController implements TaskController {
         if (found.record().getState().getStatus() == ContainerStatus.CREATED) {
             requireMountSources(found.record().getHostConfig(), cancellation);
             executor.volumes().mark(task);
+            cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
             cancellation.check();
             executor.files().write(task, executor.node());
             executor.networkConfigurer().apply();
@@ -243,7 +261,8 @@ final class EngineController implements TaskController {
         failIfStoppedAtShutdown(started);
         // Were it called running for a moment, an update that starts first would stop the task before it.
         if (started.hasHealth() && !isRunning(started) && started.getExitCode() != 0) {
-            throw TaskFailure.exited(started.getExitCode(), started.getError());
+            throw TaskFailure.exited(
+                    started.getExitCode(), executor.sharedVolumes().exitReason(taskId, started.getError()));
         }
         if (isUnhealthy(started)) {
             stop(found, "", gracePeriod());
@@ -285,7 +304,8 @@ final class EngineController implements TaskController {
             throw TaskFailure.exited(found.record().getState().getExitCode(), UNHEALTHY);
         }
         if (state.getExitCode() != 0) {
-            throw TaskFailure.exited(state.getExitCode(), state.getError());
+            throw TaskFailure.exited(
+                    state.getExitCode(), executor.sharedVolumes().exitReason(taskId, state.getError()));
         }
     }
 
@@ -322,6 +342,7 @@ final class EngineController implements TaskController {
     }
 
     private void stopNow(String signal, Duration timeout) throws InterruptedException {
+        executor.sharedVolumes().release(taskId);
         Container found = find();
         if (found != null) {
             stop(found, signal, timeout);
@@ -344,6 +365,7 @@ final class EngineController implements TaskController {
         if (found != null) {
             executor.containers().ensureRemoved(found);
         }
+        executor.sharedVolumes().remove(taskId);
         executor.networks().release(task);
         executor.files().remove(taskId);
         executor.removed(taskId);

@@ -8,6 +8,7 @@ import io.skep.agent.exec.TaskExecutor;
 import io.skep.agent.exec.TaskLogSink;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.common.EngineEvent;
+import io.skep.common.SharedVolumeTerms;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineEvents;
 import io.skep.engine.container.Container;
@@ -15,6 +16,7 @@ import io.skep.engine.container.Containers;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.volume.Volumes;
+import io.skep.engine.volume.WriterFences;
 import io.skep.image.ImagePeers;
 import io.skep.network.Networks;
 import io.skep.wire.Config;
@@ -47,6 +49,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final Supplier<Containers> containers;
     private final TaskNetworks networks;
     private final TaskVolumes volumes;
+    private final SharedVolumeAccess sharedVolumes;
     private final ContainerAttachments attachments;
     private final NodeNetworkConfigurer networkConfigurer;
     private final TaskImages images;
@@ -76,6 +79,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 engine::containers,
                 engine::networks,
                 engine::volumes,
+                engine.fences(),
                 engine.events(),
                 pull(engine),
                 engine::volumeDrivers,
@@ -101,6 +105,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             Supplier<Containers> containers,
             Supplier<Networks> networks,
             Supplier<Volumes> volumes,
+            WriterFences fences,
             EngineEvents events,
             TaskImages images,
             Supplier<List<String>> volumeDrivers,
@@ -112,6 +117,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.attachments = new ContainerAttachments(containers);
         this.networkConfigurer = new NodeNetworkConfigurer(networks, attachments);
         this.volumes = new TaskVolumes(volumes);
+        this.sharedVolumes = new SharedVolumeAccess(fences);
         this.images = images;
         this.volumeDrivers = volumeDrivers;
         this.peers = peers;
@@ -145,6 +151,10 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         for (String volume : volumeDrivers.get()) {
             drivers.add(driver("Volume", volume));
         }
+        String fileSystemId = sharedVolumes.fileSystemId();
+        if (!fileSystemId.isEmpty()) {
+            drivers.add(driver(SharedVolumeTerms.ROOT_PLUGIN_TYPE, fileSystemId));
+        }
         return drivers;
     }
 
@@ -159,6 +169,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     @Override
     public void configureNode(NodeAddresses addresses, NetworkAttacher networkPlaces, ManagerConnector managers) {
+        sharedVolumes.setManagers(managers);
         peers.accept(new ClusterImagePeers(managers));
         attachments.setAttacher(networkPlaces);
         networkConfigurer.setAddresses(addresses);
@@ -222,6 +233,10 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     TaskVolumes volumes() {
         return volumes;
+    }
+
+    SharedVolumeAccess sharedVolumes() {
+        return sharedVolumes;
     }
 
     TaskImages images() {
@@ -301,6 +316,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 files.remove(taskId);
             }
         }
+        sharedVolumes.removeAll();
         controllers.clear();
         attachments.setAttacher(null);
         peers.accept(ImagePeers.NONE);
@@ -311,6 +327,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     /** Unsubscribes from engine events; containers keep running. */
     @Override
     public void close() throws Exception {
+        sharedVolumes.close();
         subscription.close();
     }
 }

@@ -85,6 +85,7 @@ final class EngineExecutorTest {
                     engine::containers,
                     () -> networks,
                     engine::volumes,
+                    engine.fences,
                     engine.listeners,
                     this::pull,
                     () -> List.of("local"),

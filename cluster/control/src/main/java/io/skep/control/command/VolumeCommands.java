@@ -6,6 +6,7 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.VolumeAdoption;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -58,7 +59,9 @@ final class VolumeCommands {
 
     private static void release(Transaction transaction, Instant now, UpdateVolume command) {
         VolumeRecord volume = require(transaction.state(), command);
-        if (volume.getNodeId().isEmpty() && !volume.getAmbiguous()) {
+        if (volume.getNodeId().isEmpty()
+                && !volume.getAmbiguous()
+                && volume.getFileSystemId().isEmpty()) {
             return;
         }
         VolumeRecord released = VolumeRecords.released(transaction.state(), volume, now);
@@ -95,6 +98,11 @@ final class VolumeCommands {
                     Code.FAILED_PRECONDITION,
                     "the copy of volume " + volume.getName() + " on node " + DisplayFormat.name(node)
                             + " has expired and is being deleted");
+        }
+        if (SharedVolumeRules.isShared(volume)) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "volume " + volume.getName() + " is shared, so no node has a copy to adopt");
         }
         // Confirming the owner of an ambiguous volume restarts no task.
         transaction.put(

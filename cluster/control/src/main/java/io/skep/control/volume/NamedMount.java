@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.EngineException;
+import io.skep.common.SharedVolumeTerms;
 import io.skep.common.TemplateContext;
 import io.skep.wire.Annotations;
 import io.skep.wire.Driver;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NamedMount(String name, boolean perSlot, Mount mount) {
     /** The volume label that overrides the cluster's volume policy. */
-    public static final String LABEL = "io.skep.volume";
+    public static final String LABEL = SharedVolumeTerms.LABEL;
 
     public static final String PINNED = "pinned";
     public static final String EPHEMERAL = "ephemeral";
@@ -96,7 +97,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     /** Returns whether a mount's label asks for a volume record, whatever the policy. */
     public static boolean asksForRecord(Mount mount) {
-        return label(mount).equals(PINNED);
+        return label(mount).equals(PINNED) || label(mount).equals(SharedVolumeTerms.SHARED);
     }
 
     static String label(Mount mount) {
@@ -105,6 +106,10 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     public boolean isEphemeral() {
         return label(mount).equals(EPHEMERAL);
+    }
+
+    boolean isShared() {
+        return label(mount).equals(SharedVolumeTerms.SHARED);
     }
 
     public boolean isWriter() {

@@ -7,6 +7,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.Node;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeClaim;
@@ -21,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stops the tasks that must not use a volume any longer, and records when a volume has data.
  *
- * <p>A task is replaced when its volume is held, or has another generation or owner. A writer is also stopped as soon
- * as its slot has a successor, so an update is stop-first whatever its configuration.
+ * <p>A task is replaced when its volume is held, or has another generation or owner, and if it has not started yet and
+ * its node has lost the file system of a shared volume. A writer is also stopped as soon as its slot has a successor,
+ * so an update is stop-first whatever its configuration.
  *
  * <p>It ignores the transaction's budget, because the scheduler must not get ahead of it. Its changes are bounded by
  * the tasks of the volumes that changed.
@@ -56,6 +58,16 @@ public final class VolumeEnforcer implements Loop {
                 }
                 if (task.getVolumeClaimsCount() > 0 && hasRun(task)) {
                     startedTasks.add(task.getId());
+                }
+            }
+            case Node node -> {
+                if (event.before() instanceof Node before
+                        && !SharedVolumeRules.fileSystemId(before).equals(SharedVolumeRules.fileSystemId(node))) {
+                    state.tasksOfNode(node.getId()).stream()
+                            .flatMap(task -> task.getVolumeClaimsList().stream())
+                            .map(VolumeClaim::getName)
+                            .sorted()
+                            .forEach(volumesToCheck::add);
                 }
             }
             case null -> {
@@ -141,8 +153,10 @@ public final class VolumeEnforcer implements Loop {
             return;
         }
         List<Task> evicted = VolumeRecords.activeTasks(transaction.state(), name).stream()
-                .filter(task ->
-                        TaskStates.isDesired(task) && (volume.hasHold() || !VolumeRecords.isCurrent(volume, task)))
+                .filter(task -> TaskStates.isDesired(task)
+                        && (volume.hasHold()
+                                || !VolumeRecords.isCurrent(volume, task)
+                                || SharedVolumeRules.isStranded(transaction.state(), volume, task)))
                 .sorted(Comparator.comparing(Task::getId))
                 .toList();
         evicted.forEach(task -> replacer.replace(transaction, now, task));

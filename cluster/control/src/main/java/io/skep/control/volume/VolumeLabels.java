@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.SharedVolumeTerms;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.wire.Mount;
@@ -23,11 +24,12 @@ public final class VolumeLabels {
             switch (value) {
                 case NamedMount.EPHEMERAL -> {}
                 case NamedMount.PINNED -> checkPinnable(spec, mount);
+                case SharedVolumeTerms.SHARED -> checkShareable(spec, mount);
                 default ->
                     throw invalid(
                             mount,
                             "invalid value \"" + value + "\" for label " + NamedMount.LABEL
-                                    + ": use pinned or ephemeral");
+                                    + ": use pinned, shared or ephemeral");
             }
         }
     }
@@ -48,6 +50,23 @@ public final class VolumeLabels {
                     mount,
                     "a volume whose name differs by node or by task cannot be pinned; use a fixed name, or"
                             + " {{.Task.Slot}} in a replicated service");
+        }
+    }
+
+    private static void checkShareable(ServiceSpec spec, Mount mount) {
+        NamedMount named =
+                NamedMount.of(mount, "id", spec.getAnnotations(), spec.hasGlobal() || spec.hasGlobalJob() ? 0 : 1);
+        if (named == null || mount.getVolumeOptions().getDriverConfig().getOptionsCount() > 0) {
+            throw invalid(
+                    mount,
+                    "a shared volume needs a name that is the same on all nodes and for all tasks of a slot, and takes"
+                            + " no driver or driver options");
+        }
+        if (named.hasSeveralWriters(spec)) {
+            throw invalid(
+                    mount,
+                    "a shared volume has one writer; use one replica, put {{.Task.Slot}} in its name, or mount it"
+                            + " read-only");
         }
     }
 

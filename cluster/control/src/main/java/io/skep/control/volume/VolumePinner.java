@@ -159,8 +159,18 @@ public final class VolumePinner implements Loop {
                             .computeIfAbsent(id, _ -> tasksByVolume(transaction.state(), id))
                             .getOrDefault(mount.name(), List.of()));
                 }
-                new VolumeAdoption(mount.name(), tasks)
-                        .adopt(transaction, now, newRecord(service, mount), surveyedNodes, copies(mount));
+                VolumeRecord.Builder created = newRecord(service, mount);
+                // Existing local data is pinned instead, so that the label does not hide it behind an empty volume.
+                if (mount.isShared()
+                        && tasks.isEmpty()
+                        && copies(mount).stream().allMatch(VolumeSurvey.Copy::getExempt)) {
+                    transaction.put(
+                            Kind.VOLUME,
+                            created.setKind(VolumeRecord.Kind.SHARED).build());
+                } else {
+                    new VolumeAdoption(mount.name(), tasks)
+                            .adopt(transaction, now, created, surveyedNodes, copies(mount));
+                }
             }
         }
     }
@@ -178,6 +188,7 @@ public final class VolumePinner implements Loop {
         ClusterState state = transaction.state();
         if (mount.isEphemeral()) {
             if (!volume.hasHold()
+                    && !SharedVolumeRules.isShared(volume)
                     && !anyUser(state, service, mount, use -> !use.mount().isEphemeral())) {
                 transaction.remove(Kind.VOLUME, volume.getName());
             }

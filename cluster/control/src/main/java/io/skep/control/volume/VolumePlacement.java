@@ -69,7 +69,7 @@ public final class VolumePlacement {
 
     private @Nullable VolumeRecord owned() {
         for (VolumeRecord volume : volumes) {
-            if (!volume.getNodeId().isEmpty()) {
+            if (!volume.getNodeId().isEmpty() && !SharedVolumeRules.isShared(volume)) {
                 return volume;
             }
         }
@@ -101,7 +101,13 @@ public final class VolumePlacement {
             return new VolumeObstacle(
                     "volume " + name + " is held: " + volume.getHold().getReason());
         }
-        if (volume.getNodeId().isEmpty()) {
+        for (NamedMount mount : mounts) {
+            VolumeObstacle shared = mount.name().equals(name) ? SharedVolumeRules.obstacle(state, volume, mount) : null;
+            if (shared != null) {
+                return shared;
+            }
+        }
+        if (volume.getNodeId().isEmpty() || SharedVolumeRules.isShared(volume)) {
             return volume.getAmbiguous()
                     ? new VolumeObstacle(
                             "volume " + name + " exists on several nodes ("
@@ -152,6 +158,10 @@ public final class VolumePlacement {
     /** Returns why the task cannot start on a node that owns its volumes or would become their owner, or null. */
     public @Nullable VolumeObstacle exclusion(String nodeId) {
         for (VolumeRecord volume : volumes) {
+            VolumeObstacle unmounted = SharedVolumeRules.exclusion(state, volume, nodeId);
+            if (unmounted != null) {
+                return unmounted;
+            }
             if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
                 String node = VolumeRecords.nodeName(state, nodeId);
                 String arguments = volume.getName() + " --node " + DisplayFormat.shellQuote(node);
@@ -225,7 +235,14 @@ public final class VolumePlacement {
         }
         Task.Builder claiming = pending.toBuilder().clearVolumeClaims();
         for (VolumeRecord volume : volumes) {
-            if (volume.getNodeId().isEmpty()) {
+            VolumeClaim claim = VolumeRecords.newClaim(volume, mounts);
+            if (SharedVolumeRules.isShared(volume)) {
+                VolumeRecord claimed = SharedVolumeRules.claimed(state, volume, nodeId, claim.getWriter());
+                if (!claimed.equals(volume)) {
+                    transaction.put(Kind.VOLUME, claimed);
+                }
+                claim = VolumeRecords.newClaim(claimed, mounts);
+            } else if (volume.getNodeId().isEmpty()) {
                 transaction.put(
                         Kind.VOLUME,
                         volume.toBuilder()
@@ -233,7 +250,7 @@ public final class VolumePlacement {
                                 .setNodeName(VolumeRecords.nodeName(state, nodeId))
                                 .build());
             }
-            claiming.addVolumeClaims(VolumeRecords.newClaim(volume, mounts));
+            claiming.addVolumeClaims(claim);
         }
         return claiming.build();
     }

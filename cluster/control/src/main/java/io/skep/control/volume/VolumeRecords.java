@@ -61,7 +61,9 @@ public final class VolumeRecords {
                 .clearAmbiguous()
                 .setData(VolumeRecord.Data.NEW)
                 .setGeneration(volume.getGeneration() + 1);
-        if (state.nodes().get(volume.getNodeId()) != null) {
+        if (SharedVolumeRules.isShared(volume)) {
+            next.clearFileSystemId();
+        } else if (state.nodes().get(volume.getNodeId()) != null) {
             next.addStaleCopies(StaleCopy.newBuilder()
                     .setNodeId(volume.getNodeId())
                     .setGeneration(volume.getGeneration())
@@ -122,6 +124,10 @@ public final class VolumeRecords {
     /** Returns whether a task uses the current generation of a volume, on its owner. */
     public static boolean isCurrent(VolumeRecord volume, Task task) {
         VolumeClaim claim = claim(task, volume.getName());
+        if (claim != null && !claim.getWriter() && SharedVolumeRules.isShared(volume)) {
+            // Readers run on any node, through any number of writers.
+            return claim.getUid().equals(volume.getUid());
+        }
         return claim != null
                 && claim.getUid().equals(volume.getUid())
                 && claim.getGeneration() == volume.getGeneration()

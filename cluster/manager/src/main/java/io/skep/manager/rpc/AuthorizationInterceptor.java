@@ -17,6 +17,7 @@ import io.skep.wire.LogBrokerGrpc;
 import io.skep.wire.NodeCAGrpc;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.ResourceAllocatorGrpc;
+import io.skep.wire.VolumeLeasesGrpc;
 import io.skep.wire.VolumeWorkGrpc;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -43,6 +44,7 @@ public final class AuthorizationInterceptor implements ServerInterceptor {
             DispatcherGrpc.SERVICE_NAME,
             LogBrokerGrpc.SERVICE_NAME,
             NodeCallsGrpc.SERVICE_NAME,
+            VolumeLeasesGrpc.SERVICE_NAME,
             ResourceAllocatorGrpc.SERVICE_NAME,
             VolumeWorkGrpc.SERVICE_NAME);
     /** The most frequent method reads the caller from the call attributes, and needs no context. */

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -134,12 +135,14 @@ final class ContainerRun {
      * Creates and starts the containerd task.
      *
      * @param options for the shim, or null for the container's defaults
+     * @param beforeStart gets the pid of the init process before it runs the container's command
      * @return the pid of the init process
      */
-    int start(List<Mount> rootfs, @Nullable Any options) throws IOException {
+    int start(List<Mount> rootfs, @Nullable Any options, IntConsumer beforeStart) throws IOException {
         int createdPid = tasks.create(id, rootfs, streams, options);
         process = ProcessDescriptor.of(createdPid, id);
         openInput(INPUT_TIMEOUT);
+        beforeStart.accept(createdPid);
         int startedPid = tasks.start(id, "");
         return startedPid == 0 ? createdPid : startedPid;
     }

@@ -88,7 +88,7 @@ final class RunLauncher {
                 ? null
                 : variables.prepare(
                         processConfig(record), record.getHostConfig(), prepared.environment(), context.runtimes());
-        return run.start(prepared.rootfs(), options);
+        return run.start(prepared.rootfs(), options, pid -> context.mounts().beforeStart(record, pid));
     }
 
     /** Deletes the task of a failed start and deactivates its mounts. A task that cannot be deleted is only logged. */

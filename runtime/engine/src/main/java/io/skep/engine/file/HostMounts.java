@@ -120,8 +120,9 @@ public final class HostMounts {
      *
      * @param shared whether mounts under it propagate to its peers
      * @param slave whether it receives mounts from a master
+     * @param type of the file system, such as {@code ext4} or {@code fuse.glusterfs}
      */
-    public record MountInfo(Path target, boolean shared, boolean slave) {}
+    public record MountInfo(Path target, boolean shared, boolean slave, String type) {}
 
     public static List<MountInfo> all() throws IOException {
         List<MountInfo> all = new ArrayList<>();
@@ -133,11 +134,13 @@ public final class HostMounts {
             }
             boolean shared = false;
             boolean follows = false;
-            for (int i = 6; i < fields.length && !fields[i].equals("-"); i++) {
+            int i = 6;
+            for (; i < fields.length && !fields[i].equals("-"); i++) {
                 shared |= fields[i].startsWith("shared:");
                 follows |= fields[i].startsWith("master:");
             }
-            all.add(new MountInfo(Path.of(unescape(fields[4])), shared, follows));
+            all.add(new MountInfo(
+                    Path.of(unescape(fields[4])), shared, follows, i + 1 < fields.length ? fields[i + 1] : ""));
         }
         return all;
     }
@@ -162,7 +165,7 @@ public final class HostMounts {
 
     /** Returns the mount that a path lies in. */
     public static MountInfo containing(Path path) throws IOException {
-        MountInfo found = new MountInfo(Path.of("/"), false, false);
+        MountInfo found = new MountInfo(Path.of("/"), false, false, "");
         for (MountInfo each : all()) {
             if (path.startsWith(each.target())
                     && each.target().getNameCount() >= found.target().getNameCount()) {

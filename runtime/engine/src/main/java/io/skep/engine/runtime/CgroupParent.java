@@ -14,6 +14,7 @@ import java.util.List;
 public record CgroupParent(String path, boolean owned) {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
     private static final String DEFAULT = "/skep";
+    private static final String FENCES = "fences";
 
     /**
      * Finds the control group that those of containers are made in.
@@ -38,12 +39,27 @@ public record CgroupParent(String path, boolean owned) {
         return places;
     }
 
+    /** Moves a process into a cgroup beside the containers, in the hierarchies by which systemd tracks its units. */
+    public void adoptFenceProcess(long pid) throws IOException {
+        for (String hierarchy :
+                Files.exists(ROOT.resolve("cgroup.procs")) ? List.of("") : List.of("unified", "systemd")) {
+            if (Files.exists(ROOT.resolve(hierarchy, "cgroup.procs"))) {
+                Path group = Files.createDirectories(Path.of(ROOT.toString(), hierarchy, path, FENCES));
+                Files.writeString(group.resolve("cgroup.procs"), Long.toString(pid));
+            }
+        }
+    }
+
     /** Takes it away wherever nothing is in it. Must not be called while a container is started. */
     public void removeIfEmpty() throws IOException {
-        if (!owned) {
-            return;
+        removeIfEmpty(path + "/" + FENCES);
+        if (owned) {
+            removeIfEmpty(path);
         }
-        for (Path place : directories(path)) {
+    }
+
+    private static void removeIfEmpty(String group) throws IOException {
+        for (Path place : directories(group)) {
             if (Files.isDirectory(place)) {
                 try {
                     Files.delete(place);

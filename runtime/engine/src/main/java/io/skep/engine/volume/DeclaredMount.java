@@ -23,10 +23,12 @@ record DeclaredMount(Path target, String type, String options, Path sourceFile) 
 
     /** Returns whether it needs the network or a program, and so may come later than the engine. */
     boolean isShared() {
-        return NetworkShares.isNetworkType(type)
-                || CLUSTER_TYPES.contains(type)
-                || type.startsWith("fuse.")
-                || List.of(options.split(",", -1)).contains("_netdev");
+        return isSharedType(type) || List.of(options.split(",", -1)).contains("_netdev");
+    }
+
+    /** Returns whether a file system type is a network, cluster or FUSE one. */
+    static boolean isSharedType(String type) {
+        return NetworkShares.isNetworkType(type) || CLUSTER_TYPES.contains(type) || type.startsWith("fuse.");
     }
 
     /**

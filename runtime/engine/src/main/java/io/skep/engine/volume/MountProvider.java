@@ -40,6 +40,9 @@ public interface MountProvider {
      */
     List<OciMount> activate(ContainerRecord container);
 
+    /** Called with the init process of a run when it has been created but not started. A failure cancels the start. */
+    void beforeStart(ContainerRecord container, int pid);
+
     /**
      * Opens the file system of a container that does not run.
      *

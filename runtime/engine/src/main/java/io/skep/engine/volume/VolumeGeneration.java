@@ -23,7 +23,7 @@ public record VolumeGeneration(String uid, long number) {
 
     /** Returns whether a volume's data is in this node's own volume directory. */
     public static boolean appliesTo(Volume volume) {
-        return volume.getDriver().equals(Volumes.LOCAL) && !volume.containsOptions("device");
+        return Volumes.isOnThisNode(volume) && !volume.containsOptions("device");
     }
 
     /** Returns the mark of a volume, or null if it has none. */

@@ -57,6 +57,7 @@ public final class VolumeMounts implements MountProvider {
     private static final int PIPE_BYTES = 256 << 10;
 
     private final Volumes volumes;
+    private final WriterFences fences;
     private final ImageMounts images;
     private final Path directory;
     private final ExecutorService executor;
@@ -66,8 +67,10 @@ public final class VolumeMounts implements MountProvider {
      *
      * @param folder where mounts are made that end with the machine
      */
-    public VolumeMounts(Volumes volumes, ImageMounts images, Path folder, ExecutorService executor) throws IOException {
+    public VolumeMounts(Volumes volumes, WriterFences fences, ImageMounts images, Path folder, ExecutorService executor)
+            throws IOException {
         this.volumes = volumes;
+        this.fences = fences;
         this.images = images;
         this.directory = folder;
         this.executor = executor;
@@ -140,6 +143,7 @@ public final class VolumeMounts implements MountProvider {
     public void populate(ContainerRecord container, List<Mount> rootfs) throws IOException {
         List<MountPoint> copied = container.getMountsList().stream()
                 .filter(each -> each.getType().equals("volume") && each.getCopies())
+                .filter(each -> !isShared(each) || fences.admitting(container, List.of(each.getName())) != null)
                 .toList();
         if (copied.isEmpty()) {
             return;
@@ -211,6 +215,29 @@ public final class VolumeMounts implements MountProvider {
         attributes.put("propagation", point.getPropagation());
         attributes.put("read/write", Boolean.toString(point.getWritable()));
         return attributes;
+    }
+
+    private boolean isShared(MountPoint point) {
+        return point.getType().equals("volume") && volumes.isShared(point.getName());
+    }
+
+    @Override
+    public void beforeStart(ContainerRecord container, int pid) {
+        List<String> written = container.getMountsList().stream()
+                .filter(point -> point.getWritable() && isShared(point))
+                .map(MountPoint::getName)
+                .distinct()
+                .toList();
+        if (written.isEmpty()) {
+            return;
+        }
+        try {
+            fences.require(container, written).guard(pid);
+        } catch (IOException e) {
+            throw EngineException.internal(
+                    "failed to fence the writer of shared volume " + String.join(", ", written) + ": " + e.getMessage(),
+                    e);
+        }
     }
 
     @Override
@@ -430,7 +457,11 @@ public final class VolumeMounts implements MountProvider {
                 @Nullable Path source = source(container, point);
                 if (source != null) {
                     runIsolated(
-                            point, () -> opened.bind(source, point.getDestination(), readOnly || !point.getWritable()));
+                            point,
+                            () -> opened.bind(
+                                    source,
+                                    point.getDestination(),
+                                    readOnly || !point.getWritable() || isShared(point)));
                 }
             }
             return opened;

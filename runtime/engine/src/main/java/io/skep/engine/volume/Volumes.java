@@ -2,6 +2,7 @@ package io.skep.engine.volume;
 
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
+import io.skep.common.SharedVolumeTerms;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.MountPoint;
@@ -54,6 +55,7 @@ public final class Volumes {
 
     private final LocalDriver local;
     private final PluginDriver plugins;
+    private final SharedDriver shared;
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
     private final SecureRandom random = new SecureRandom();
@@ -68,20 +70,26 @@ public final class Volumes {
      * @param directory of the local volumes; other drivers keep their records beside it
      */
     public Volumes(
-            Path directory, VolumePlugins found, Executor executor, InstantSource clock, Consumer<EngineEvent> events)
+            Path directory,
+            VolumePlugins found,
+            SharedRoot sharedRoot,
+            Executor executor,
+            InstantSource clock,
+            Consumer<EngineEvent> events)
             throws IOException {
         this.local = new LocalDriver(directory);
         this.plugins =
                 new PluginDriver(found, new ExternalVolumeStore(directory.resolveSibling("plugin-volumes")), executor);
+        this.shared = new SharedDriver(sharedRoot, new ExternalVolumeStore(directory.resolveSibling("shared-volumes")));
         this.clock = clock;
         this.events = events;
-        for (VolumeDriver driver : List.of(plugins, local)) {
+        for (VolumeDriver driver : List.of(plugins, shared, local)) {
             driver.load().forEach(volume -> byName.put(volume.getName(), volume));
         }
     }
 
     private VolumeDriver driverOf(Volume volume) {
-        return isOfPlugin(volume) ? plugins : local;
+        return isOfPlugin(volume) ? plugins : isShared(volume) ? shared : local;
     }
 
     private static boolean isOfPlugin(Volume volume) {
@@ -90,7 +98,12 @@ public final class Volumes {
 
     /** Returns whether a volume belongs to this node alone. */
     public static boolean isOnThisNode(Volume volume) {
-        return !isOfPlugin(volume);
+        return !isOfPlugin(volume) && !isShared(volume);
+    }
+
+    /** A local volume of an earlier release may have the label, so the scope decides. */
+    static boolean isShared(Volume volume) {
+        return !isOfPlugin(volume) && volume.getScope().equals(SharedDriver.SCOPE);
     }
 
     /** Returns the volumes that this engine has a record of, sorted by name, without contacting a plugin. */
@@ -150,6 +163,12 @@ public final class Volumes {
     /** Returns whether a container, running or not, uses a volume. */
     public synchronized boolean isUsed(String name) {
         return users.containsKey(name);
+    }
+
+    /** Returns whether this engine knows a shared volume of that name. */
+    boolean isShared(String name) {
+        Volume volume = byName.get(name);
+        return volume != null && isShared(volume);
     }
 
     private synchronized List<String> usersOf(String name) {
@@ -222,8 +241,11 @@ public final class Volumes {
     }
 
     private Volume.Builder toVolume(CreateVolume request) {
+        boolean labelledShared =
+                request.getLabelsOrDefault(SharedVolumeTerms.LABEL, "").equals(SharedVolumeTerms.SHARED);
         return Volume.newBuilder()
                 .setName(request.getName())
+                .setScope(labelledShared ? SharedDriver.SCOPE : "local")
                 .setDriver(request.getDriver().isEmpty() ? LOCAL : request.getDriver())
                 .setCreatedAt(clock.instant().truncatedTo(ChronoUnit.SECONDS).toString())
                 .putAllLabels(request.getLabelsMap())
@@ -237,10 +259,13 @@ public final class Volumes {
             throw EngineException.conflict("create " + name + ": driver '" + existing.getDriver()
                     + "' already has volume '" + name + "': volume name must be unique");
         }
+        if (existing != null && isShared(requested) && !isShared(existing)) {
+            throw EngineException.conflict(notShared(name));
+        }
         if (existing != null && isOfPlugin(existing)) {
             return plugins.exists(existing) ? existing : add(driverNamed ? requested : existing);
         }
-        if (existing == null && !driverNamed && !requested.containsLabels(ANONYMOUS)) {
+        if (existing == null && !driverNamed && !isShared(requested) && !requested.containsLabels(ANONYMOUS)) {
             Optional<Volume> found = plugins.find(name);
             if (found.isPresent()) {
                 return add(requested.toBuilder()
@@ -253,6 +278,11 @@ public final class Volumes {
             LocalDriver.validate(name, requested.getOptionsMap());
         }
         return existing == null ? add(requested) : existing;
+    }
+
+    private static String notShared(String name) {
+        return "volume " + name + " is labelled shared, but this node has another volume of that name; copy its data to"
+                + " shared-volume-root if you need it, then run \"docker volume rm " + name + "\" on this node";
     }
 
     private Volume add(Volume requested) throws IOException {
@@ -374,7 +404,11 @@ public final class Volumes {
      * @param request describes the volume if it does not exist yet
      */
     void requireAvailable(CreateVolume request) {
-        Volume volume = byName.getOrDefault(request.getName(), toVolume(request).build());
+        Volume requested = toVolume(request).build();
+        Volume volume = byName.getOrDefault(request.getName(), requested);
+        if (isShared(requested) && !isShared(volume)) {
+            throw new EngineException(EngineException.Kind.UNAVAILABLE, notShared(volume.getName()));
+        }
         driverOf(volume).requireAvailable(volume);
     }
 

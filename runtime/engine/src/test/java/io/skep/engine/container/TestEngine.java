@@ -3,6 +3,7 @@ package io.skep.engine.container;
 import io.skep.common.Digests;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
+import io.skep.common.NodeConditions;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.LayerStore;
@@ -17,13 +18,16 @@ import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.HostConfig;
+import io.skep.engine.runtime.CgroupParent;
 import io.skep.engine.runtime.HostFeatures;
 import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
 import io.skep.engine.volume.ImageMounts;
+import io.skep.engine.volume.SharedRoot;
 import io.skep.engine.volume.VolumeMounts;
 import io.skep.engine.volume.VolumePlugins;
 import io.skep.engine.volume.Volumes;
+import io.skep.engine.volume.WriterFences;
 import io.skep.image.ImageSource.Image;
 import io.skep.network.Networking;
 import java.io.ByteArrayInputStream;
@@ -60,6 +64,10 @@ public final class TestEngine implements AutoCloseable {
     public final ContainerdFixture fixture = new ContainerdFixture();
     final BlockingQueue<EngineEvent> events = new LinkedBlockingQueue<>();
     public final EngineEvents listeners = new EngineEvents();
+    public final WriterFences fences = new WriterFences(
+            fixture.directory.resolve("fences"),
+            new SharedRoot(null, new NodeConditions(InstantSource.system())),
+            new CgroupParent("/skep-test", false));
     private final Image image;
     private final @Nullable NetworkingFactory networkingFactory;
     private final AtomicReference<@Nullable CompletableFuture<Void>> hangingDetach = new AtomicReference<>();
@@ -95,6 +103,7 @@ public final class TestEngine implements AutoCloseable {
                             List.of(fixture.directory.resolve("plugins")),
                             fixture.loops,
                             executor),
+                    fences.root(),
                     executor,
                     InstantSource.system(),
                     events::add);
@@ -107,6 +116,7 @@ public final class TestEngine implements AutoCloseable {
                     networking,
                     new VolumeMounts(
                             volumes,
+                            fences,
                             new ImageMounts(
                                     fixture.containerd,
                                     new LayerStore(fixture.containerd, "overlayfs"),

@@ -14,6 +14,7 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.skep.common.NodeConditions;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.image.oci.OciJson;
@@ -93,7 +94,13 @@ final class PluginDriverTest {
         ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
         executors.add(executor);
         plugins = new VolumePlugins(directory.resolve("run"), List.of(directory), loops, executor);
-        volumes = new Volumes(directory.resolve("engine/volumes"), plugins, executor, InstantSource.system(), _ -> {});
+        volumes = new Volumes(
+                directory.resolve("engine/volumes"),
+                plugins,
+                new SharedRoot(null, new NodeConditions(InstantSource.system())),
+                executor,
+                InstantSource.system(),
+                _ -> {});
     }
 
     private void respond(HttpExchange exchange) throws IOException {

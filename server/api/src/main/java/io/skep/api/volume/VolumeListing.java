@@ -102,6 +102,9 @@ final class VolumeListing {
 
     private List<Copy> copies(String name, @Nullable VolumeRecord volume) {
         List<Copy> copies = new ArrayList<>();
+        if (volume != null && volume.getKind() == VolumeRecord.Kind.SHARED) {
+            return copies;
+        }
         if (volume != null) {
             if (!volume.getNodeId().isEmpty()) {
                 copies.add(copy(name, volume.getNodeId(), VolumeRecords.ownerName(state, volume), ownerStatus(volume)));

@@ -62,6 +62,12 @@ final class VolumeRemoval {
             return;
         }
         VolumeRecords.requireNotHeld(volume);
+        if (volume.getKind() == VolumeRecord.Kind.SHARED) {
+            execute(UpdateVolume.newBuilder().setRemove(UpdateVolume.Remove.getDefaultInstance()));
+            warnings.add("the data of shared volume " + name + " was kept; to delete it, remove the directory " + name
+                    + " in shared-volume-root");
+            return;
+        }
         List<Node> holders = Stream.concat(
                         volume.getStaleCopiesList().stream().map(copy -> copy.getNodeId()),
                         Stream.of(volume.getNodeId()))

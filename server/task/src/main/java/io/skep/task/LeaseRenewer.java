@@ -1,0 +1,172 @@
+package io.skep.task;
+
+import io.grpc.StatusRuntimeException;
+import io.skep.agent.transport.ManagerConnector;
+import io.skep.agent.transport.ManagerTransport.Connection;
+import io.skep.common.SharedVolumeTerms;
+import io.skep.engine.volume.WriterFence;
+import io.skep.engine.volume.WriterFences;
+import io.skep.wire.RenewLeasesRequest;
+import io.skep.wire.VolumeLeasesGrpc;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Renews the leases of this node's writers of shared volumes, in one request, and restarts their watchdogs. It needs
+ * neither the engine nor a dispatcher session, so a restarted daemon renews as early as it can.
+ *
+ * <p>Thread-safe. Its thread runs only while there are writers.
+ */
+final class LeaseRenewer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseRenewer.class);
+    private static final Duration PERIOD = Duration.ofSeconds(2);
+    private static final Duration RETRY = Duration.ofMillis(500);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private final WriterFences fences;
+
+    /** Guards the connection, and keeps an old grant from being applied after a newer denial. */
+    private final ReentrantLock requests = new ReentrantLock(true);
+
+    private volatile @Nullable ManagerConnector managers;
+    private @Nullable Connection connection;
+    private @Nullable Thread thread;
+    private boolean closed;
+
+    LeaseRenewer(WriterFences fences) {
+        this.fences = fences;
+    }
+
+    void setManagers(ManagerConnector connector) {
+        managers = connector;
+    }
+
+    /** Starts renewing the leases of the active fences. */
+    synchronized void wake() {
+        if (thread == null && !closed && !active().isEmpty()) {
+            // A platform thread, so that file access that blocks the virtual threads' carriers does not cost a lease.
+            thread = Thread.ofPlatform().daemon().name("volume-leases").start(this::run);
+        }
+    }
+
+    private Map<String, WriterFence> active() {
+        Map<String, WriterFence> all = fences.all();
+        all.values().removeIf(fence -> !fence.isActive());
+        return all;
+    }
+
+    private synchronized Map<String, WriterFence> activeOrStop() {
+        Map<String, WriterFence> active = closed ? Map.of() : active();
+        if (active.isEmpty()) {
+            thread = null;
+        }
+        return active;
+    }
+
+    private void run() {
+        boolean failing = false;
+        try {
+            for (Map<String, WriterFence> active = activeOrStop(); !active.isEmpty(); active = activeOrStop()) {
+                try {
+                    var _ = renew(active);
+                    failing = false;
+                } catch (IOException e) {
+                    if (!failing && managers != null) {
+                        LOG.warn("shared volumes: failed to renew leases, retrying: {}", e.getMessage());
+                        failing = true;
+                    }
+                }
+                active.forEach(LeaseRenewer::ensureWatchdog);
+                Thread.sleep(failing || managers == null ? RETRY : PERIOD);
+            }
+        } catch (InterruptedException e) {
+            LOG.debug("shared volumes: stopped renewing leases");
+        } finally {
+            disconnect();
+        }
+    }
+
+    private static void ensureWatchdog(String taskId, WriterFence fence) {
+        try {
+            fence.ensureWatchdog();
+        } catch (IOException e) {
+            LOG.error("shared volumes: killed task {}: {}", taskId, e.getMessage());
+        }
+    }
+
+    /**
+     * Asks a manager for leases, and extends or revokes each.
+     *
+     * @return the IDs of the tasks that got one
+     */
+    List<String> renew(Map<String, WriterFence> byTask) throws IOException {
+        requests.lock();
+        try {
+            // Before the request, so that no delay on the way can lengthen the lease.
+            long end = WriterFence.uptimeSeconds() + SharedVolumeTerms.LEASE.toSeconds();
+            List<String> granted = VolumeLeasesGrpc.newBlockingStub(connect().channel())
+                    .withDeadlineAfter(TIMEOUT)
+                    .renew(RenewLeasesRequest.newBuilder()
+                            .addAllTaskIds(byTask.keySet())
+                            .build())
+                    .getGrantedTaskIdsList();
+            byTask.forEach((taskId, fence) -> apply(taskId, fence, granted.contains(taskId), end));
+            return granted;
+        } catch (StatusRuntimeException e) {
+            disconnect();
+            throw new IOException("no manager with a quorum is reachable", e);
+        } finally {
+            requests.unlock();
+        }
+    }
+
+    private static void apply(String taskId, WriterFence fence, boolean granted, long end) {
+        try {
+            if (granted) {
+                fence.extend(end);
+            } else {
+                fence.revoke();
+            }
+        } catch (IOException e) {
+            LOG.warn("shared volumes: failed to store the lease of task {}: {}", taskId, e.toString());
+        }
+    }
+
+    private Connection connect() throws IOException {
+        if (connection == null) {
+            ManagerConnector connector = managers;
+            if (connector == null) {
+                throw new IOException("no manager is known");
+            }
+            connection = connector.open();
+        }
+        return connection;
+    }
+
+    private void disconnect() {
+        requests.lock();
+        try {
+            if (connection != null) {
+                connection.close();
+                connection = null;
+            }
+        } finally {
+            requests.unlock();
+        }
+    }
+
+    /** Stops renewing. The writers run until their leases expire, unless the next daemon renews them. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (thread != null) {
+            thread.interrupt();
+        }
+    }
+}

@@ -16,7 +16,9 @@ import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.TrustRoot;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.rpc.SkepNodeMetadata;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.AssignmentsRequest;
 import io.skep.wire.CAGrpc;
@@ -43,6 +45,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -145,6 +148,7 @@ public final class FakeDockerWorker implements AutoCloseable {
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final Metadata metadata = new Metadata();
     private boolean answersNames;
+    private Map<String, String> engineLabels = Map.of();
     private Platform platform =
             Platform.newBuilder().setArchitecture("x86_64").setOs("linux").build();
     private String nodeId = "";
@@ -294,9 +298,16 @@ public final class FakeDockerWorker implements AutoCloseable {
                 .setHostname("worker")
                 .setPlatform(platform)
                 .setResources(Resources.newBuilder().setNanoCpus(4_000_000_000L).setMemoryBytes(8L << 30))
-                .setEngine(EngineDescription.newBuilder().setEngineVersion("20.10.24"))
+                .setEngine(EngineDescription.newBuilder()
+                        .setEngineVersion("20.10.24")
+                        .putAllLabels(engineLabels))
+                .setFeatureLevel(engineLabels.isEmpty() ? 0 : FeatureLevel.CURRENT)
                 .setAnswersNames(answersNames)
                 .build();
+    }
+
+    public void describeAsCurrentSkep() {
+        engineLabels = Map.of(NodeCapabilities.LABEL, "test");
     }
 
     /** Returns the connection that shows the certificate. */

@@ -6,6 +6,7 @@ import io.skep.agent.exec.NodeAddresses;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskExecutor;
 import io.skep.agent.exec.TaskLogSink;
+import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.common.EngineEvent;
 import io.skep.common.SharedVolumeTerms;
@@ -49,6 +50,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final Supplier<Containers> containers;
     private final TaskNetworks networks;
     private final TaskVolumes volumes;
+    private final VolumeOperator volumeOperator;
     private final SharedVolumeAccess sharedVolumes;
     private final ContainerAttachments attachments;
     private final NodeNetworkConfigurer networkConfigurer;
@@ -118,6 +120,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.networkConfigurer = new NodeNetworkConfigurer(networks, attachments);
         this.volumes = new TaskVolumes(volumes);
         this.sharedVolumes = new SharedVolumeAccess(fences);
+        this.volumeOperator = new EngineVolumeOperator(containers, volumes, this.volumes);
         this.images = images;
         this.volumeDrivers = volumeDrivers;
         this.peers = peers;
@@ -160,6 +163,11 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     private static PluginDescription driver(String type, String name) {
         return PluginDescription.newBuilder().setType(type).setName(name).build();
+    }
+
+    @Override
+    public VolumeOperator volumeOperator() {
+        return volumeOperator;
     }
 
     @Override

@@ -36,16 +36,19 @@ final class TaskVolumes {
     /** Checks and marks the volumes of a task whose container exists. */
     void mark(Task task) throws TaskFailure, IOException {
         for (VolumeClaim claim : VolumeClaims.pinned(task)) {
-            Volume volume = find(claim.getName());
-            require(claim, volume);
-            VolumeGeneration wanted = new VolumeGeneration(claim.getUid(), claim.getGeneration());
-            // Tasks that share a volume start at the same time, and would use the same temporary file.
-            synchronized (this) {
-                if (volume != null
-                        && VolumeGeneration.appliesTo(volume)
-                        && !wanted.equals(VolumeGeneration.of(volume))) {
-                    wanted.mark(volume);
-                }
+            mark(claim);
+        }
+    }
+
+    /** Checks a volume, and marks it if it exists. */
+    void mark(VolumeClaim claim) throws TaskFailure, IOException {
+        Volume volume = find(claim.getName());
+        require(claim, volume);
+        VolumeGeneration wanted = new VolumeGeneration(claim.getUid(), claim.getGeneration());
+        // Tasks that share a volume start at the same time, and would use the same temporary file.
+        synchronized (this) {
+            if (volume != null && VolumeGeneration.appliesTo(volume) && !wanted.equals(VolumeGeneration.of(volume))) {
+                wanted.mark(volume);
             }
         }
     }

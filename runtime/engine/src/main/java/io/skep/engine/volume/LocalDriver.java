@@ -53,6 +53,9 @@ final class LocalDriver implements VolumeDriver {
         List<Volume> volumes = new ArrayList<>();
         try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
             for (Path volume : each) {
+                if (volume.endsWith(VolumeStaging.DIRECTORY)) {
+                    continue;
+                }
                 if (!Files.exists(volume.resolve(RECORD))) {
                     // An interrupted creation or removal: neither leaves data that is still wanted.
                     if (!HostMounts.isMounted(volume.resolve(DATA))) {

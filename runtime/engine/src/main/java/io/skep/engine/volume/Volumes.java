@@ -56,6 +56,7 @@ public final class Volumes {
     private final LocalDriver local;
     private final PluginDriver plugins;
     private final SharedDriver shared;
+    private final VolumeStaging staging;
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
     private final SecureRandom random = new SecureRandom();
@@ -81,11 +82,16 @@ public final class Volumes {
         this.plugins =
                 new PluginDriver(found, new ExternalVolumeStore(directory.resolveSibling("plugin-volumes")), executor);
         this.shared = new SharedDriver(sharedRoot, new ExternalVolumeStore(directory.resolveSibling("shared-volumes")));
+        this.staging = new VolumeStaging(this, directory);
         this.clock = clock;
         this.events = events;
         for (VolumeDriver driver : List.of(plugins, shared, local)) {
             driver.load().forEach(volume -> byName.put(volume.getName(), volume));
         }
+    }
+
+    public VolumeStaging staging() {
+        return staging;
     }
 
     private VolumeDriver driverOf(Volume volume) {

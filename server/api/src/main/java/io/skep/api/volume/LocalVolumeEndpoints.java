@@ -1,30 +1,25 @@
 package io.skep.api.volume;
 
 import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.common.EngineException;
 import io.skep.control.model.ProtoTimes;
 import io.skep.engine.Engine;
-import io.skep.engine.container.Container;
-import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.LocalVolumes;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /** Lets managers list and remove this node's volumes. Only node calls reach it; {@link NodeVolumes} is its client. */
 public final class LocalVolumeEndpoints {
     static final String PATH = "/skep/local-volumes";
-
-    private static final String TASK_LABEL = "com.docker.swarm.task.id";
 
     private final EngineProvider engineProvider;
 
@@ -80,31 +75,7 @@ public final class LocalVolumeEndpoints {
     private Reply remove(Call call) throws InterruptedException {
         String name = call.path("name");
         Engine engine = engineProvider.engine();
-        List<Container> users = engine.containers().all().stream()
-                .filter(container -> container.record().getMountsList().stream()
-                        .anyMatch(mount -> mount.getType().equals("volume")
-                                && mount.getName().equals(name)))
-                .toList();
-        for (Container container : users) {
-            if (!isStoppedTask(container.record())) {
-                throw new ApiException(
-                        409,
-                        "it is in use by container "
-                                + container.record().getName().replaceFirst("^/", ""));
-            }
-        }
-        for (Container container : users) {
-            engine.containers().ensureRemoved(container);
-        }
-        engine.volumes().remove(name, true);
+        new VolumeUsers(engine.containers(), engine.volumes()).remove(name);
         return Reply.empty(204);
-    }
-
-    private static boolean isStoppedTask(ContainerRecord container) {
-        return container.getConfig().containsLabels(TASK_LABEL)
-                && switch (container.getState().getStatus()) {
-                    case RUNNING, PAUSED, RESTARTING -> false;
-                    case CREATED, REMOVING, EXITED, DEAD, UNRECOGNIZED -> true;
-                };
     }
 }

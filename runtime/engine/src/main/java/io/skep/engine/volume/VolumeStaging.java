@@ -1,0 +1,105 @@
+package io.skep.engine.volume;
+
+import io.skep.engine.record.CreateVolume;
+import io.skep.engine.record.Volume;
+import io.skep.linux.AtomicFiles;
+import io.skep.linux.DiskSync;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Directories in which the data of a volume is assembled before it becomes the volume. They are on the file system of
+ * the volumes, so that this is a rename. Each belongs to one operation, and survives a restart so that it can resume.
+ */
+public final class VolumeStaging {
+    /** Its name in the directory of the volumes. No volume name starts with a dot. */
+    static final String DIRECTORY = ".staging";
+
+    private static final String TRASH = ".trash-";
+    private static final Pattern ID = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]*");
+
+    private final Volumes volumes;
+    private final Path directory;
+
+    VolumeStaging(Volumes volumes, Path volumesDirectory) {
+        this.volumes = volumes;
+        this.directory = volumesDirectory.resolve(DIRECTORY);
+    }
+
+    /** Returns a directory for unnamed temporary files. */
+    public Path scratch() throws IOException {
+        Files.createDirectories(directory);
+        // Staged files may be setuid programs and devices.
+        Files.setAttribute(directory, "unix:mode", 0700);
+        return directory;
+    }
+
+    /** Returns the directory of an operation, in which it creates one directory for each of these volumes. */
+    public Path open(String id, Set<String> names) throws IOException {
+        if (!ID.matcher(id).matches()) {
+            throw new IOException("invalid operation ID \"" + id + "\"");
+        }
+        names.forEach(name -> LocalDriver.validate(name, Map.of()));
+        return Files.createDirectories(scratch().resolve(id));
+    }
+
+    /**
+     * Durably makes a staged directory, whose content is on disk, the data of a volume. A missing volume is created.
+     * The former data of an existing one, which no running container may use, is deleted with the staging directory.
+     */
+    public Volume install(Path staged, CreateVolume request) throws IOException {
+        Volume volume =
+                volumes.create(request.toBuilder().setDriver(Volumes.LOCAL).build());
+        if (!VolumeGeneration.appliesTo(volume)) {
+            throw new IOException("volume " + volume.getName() + " has a device on this node; remove it first");
+        }
+        Path data = Path.of(volume.getMountpoint());
+        if (Files.exists(data)) {
+            Files.move(data, staged.resolveSibling(TRASH + UUID.randomUUID()), StandardCopyOption.ATOMIC_MOVE);
+        }
+        Files.move(staged, data, StandardCopyOption.ATOMIC_MOVE);
+        for (Path changed : List.of(staged, data, directory)) {
+            DiskSync.directory(changed.resolveSibling("."));
+        }
+        return volume;
+    }
+
+    /** Quickly sets aside the directories of all operations but these; returns whether there is trash to empty. */
+    public boolean retain(Set<String> ids) throws IOException {
+        boolean trash = false;
+        for (Path each : list()) {
+            String name = String.valueOf(each.getFileName());
+            if (!ids.contains(name) && !name.startsWith(TRASH)) {
+                Files.move(each, each.resolveSibling(TRASH + UUID.randomUUID()), StandardCopyOption.ATOMIC_MOVE);
+            }
+            trash |= !ids.contains(name);
+        }
+        return trash;
+    }
+
+    /** Deletes what {@link #retain} has set aside. */
+    public synchronized void emptyTrash() throws IOException {
+        for (Path each : list()) {
+            if (String.valueOf(each.getFileName()).startsWith(TRASH)) {
+                AtomicFiles.deleteTree(each);
+            }
+        }
+    }
+
+    private List<Path> list() throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.filter(Files::isDirectory).toList();
+        }
+    }
+}

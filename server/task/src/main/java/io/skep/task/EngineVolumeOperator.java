@@ -1,0 +1,153 @@
+package io.skep.task;
+
+import io.skep.agent.exec.TaskFailure;
+import io.skep.agent.exec.VolumeOperator;
+import io.skep.common.EngineException;
+import io.skep.engine.container.Containers;
+import io.skep.engine.container.VolumeUsers;
+import io.skep.engine.record.Volume;
+import io.skep.engine.volume.VolumeGeneration;
+import io.skep.engine.volume.VolumeStaging;
+import io.skep.engine.volume.Volumes;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs volume operations on the engine, each as a {@link VolumeWorker}. They get platform threads, because their long
+ * system calls would block the carriers of virtual threads.
+ */
+final class EngineVolumeOperator implements VolumeOperator {
+    private static final Logger LOG = LoggerFactory.getLogger(EngineVolumeOperator.class);
+    private static final Executor CLEANUP = Thread.ofPlatform().daemon().name("volume-cleanup")::start;
+
+    private final Supplier<Volumes> volumes;
+    private final Supplier<VolumeUsers> users;
+    private final TaskVolumes claims;
+
+    /** Completes when the cancelled operations have ended and their staging directories are out of the way. */
+    private CompletableFuture<?> settled = CompletableFuture.completedFuture(null);
+
+    EngineVolumeOperator(Supplier<Containers> containers, Supplier<Volumes> volumes, TaskVolumes claims) {
+        this.claims = claims;
+        this.volumes = volumes;
+        this.users = () -> new VolumeUsers(containers.get(), volumes.get());
+    }
+
+    private VolumeWorker worker(VolumeOperation operation, Context context) {
+        return switch (operation.getKindCase()) {
+            case SEND -> new MoveSource(operation, context, volumes, users, claims);
+            case RECEIVE ->
+                operation.getReceive().getRelayId().isEmpty()
+                        ? () -> {}
+                        : new MoveTarget(operation, context, volumes, users);
+            case DELETE_COPY -> () -> deleteCopy(operation.getVolumes(0));
+            case KIND_NOT_SET ->
+                () -> {
+                    throw new IOException("this Skep version does not support the operation; upgrade the node");
+                };
+        };
+    }
+
+    /** Leaves a volume of the same name alone unless it is marked as a copy of this one. */
+    private void deleteCopy(VolumeClaim copy) throws IOException, InterruptedException {
+        for (Volume volume : volumes.get().all()) {
+            VolumeGeneration mark = volume.getName().equals(copy.getName()) ? VolumeGeneration.of(volume) : null;
+            if (mark != null && mark.uid().equals(copy.getUid())) {
+                users.get().remove(volume.getName());
+                LOG.info("volume: deleted an expired copy: volume.name={}", volume.getName());
+            }
+        }
+    }
+
+    @Override
+    public Execution start(VolumeOperation operation, Context context) {
+        VolumeWorker worker = worker(operation, context);
+        CompletableFuture<?> before = settled;
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        Thread thread = Thread.ofPlatform().daemon().name("volume-operation").start(() -> {
+            try (worker) {
+                before.get();
+                context.report(run(operation, worker)).get();
+            } catch (InterruptedException | ExecutionException e) {
+                LOG.debug("volume: operation cancelled: operation.id={}", operation.getId());
+            } finally {
+                ended.complete(null);
+            }
+        });
+        return new Execution() {
+            @Override
+            public void cancel() {
+                thread.interrupt();
+                settled = CompletableFuture.allOf(settled, ended);
+            }
+
+            @Override
+            public void update(VolumeOperation next) {
+                worker.update(next);
+            }
+        };
+    }
+
+    private static VolumeReport run(VolumeOperation operation, VolumeWorker worker) throws InterruptedException {
+        try {
+            worker.run();
+            return VolumeReport.newBuilder()
+                    .setState(VolumeReport.State.SUCCEEDED)
+                    .build();
+        } catch (IOException | TaskFailure | RuntimeException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            boolean expected = !(e instanceof RuntimeException) || e instanceof EngineException;
+            LOG.warn(
+                    "volume: operation failed: operation.id={} volume.name={}: {}",
+                    operation.getId(),
+                    operation.getVolumes(0).getName(),
+                    e.getMessage(),
+                    expected ? null : e);
+            return VolumeReport.newBuilder()
+                    .setState(VolumeReport.State.FAILED)
+                    .setError(expected ? String.valueOf(e.getMessage()) : "internal error: " + e)
+                    .setRetryable(e instanceof RelayConnection.LostException)
+                    .build();
+        }
+    }
+
+    @Override
+    public void retain(List<VolumeOperation> operations) {
+        Set<String> staged = operations.stream()
+                .filter(VolumeOperation::hasReceive)
+                .map(operation -> operation.getReceive().getMoveId())
+                .collect(Collectors.toSet());
+        settled = settled.thenRunAsync(
+                () -> clean(staging -> {
+                    if (staging.retain(staged)) {
+                        CLEANUP.execute(() -> clean(VolumeStaging::emptyTrash));
+                    }
+                }),
+                CLEANUP);
+    }
+
+    private interface Cleanup {
+        void run(VolumeStaging staging) throws IOException;
+    }
+
+    private void clean(Cleanup cleanup) {
+        try {
+            cleanup.run(volumes.get().staging());
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("volume: failed to delete the data of an ended operation: {}", e.getMessage());
+        }
+    }
+}

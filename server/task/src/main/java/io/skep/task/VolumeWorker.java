@@ -1,0 +1,18 @@
+package io.skep.task;
+
+import io.skep.agent.exec.TaskFailure;
+import io.skep.wire.VolumeOperation;
+import java.io.IOException;
+
+/** The blocking part of one volume operation. It runs on its own platform thread, which is interrupted to cancel it. */
+interface VolumeWorker extends AutoCloseable {
+    /** Does the work. Its outcome is reported to the managers. */
+    void run() throws IOException, TaskFailure, InterruptedException;
+
+    /** Receives a new version of the operation, on another thread. Must not block. */
+    default void update(VolumeOperation operation) {}
+
+    /** Releases its connections. Called after the outcome is reported, so that it arrives before a peer's complaint. */
+    @Override
+    default void close() {}
+}

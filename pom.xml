@@ -40,6 +40,7 @@
     <module>server/api</module>
     <module>server/daemon</module>
     <module>client/dashboard</module>
+    <module>client/provision</module>
     <module>client/cli</module>
     <module>testing/simulation</module>
     <module>testing/load</module>
@@ -78,6 +79,7 @@
     <prometheus.version>1.10.0</prometheus.version>
     <protobuf.version>4.36.2</protobuf.version>
     <slf4j.version>2.0.18</slf4j.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <tinylog.version>2.7.0</tinylog.version>
     <xz.version>1.12</xz.version>
   </properties>
@@ -240,6 +242,16 @@
         <groupId>io.skep</groupId>
         <artifactId>dashboard</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>provision</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>${snakeyaml-engine.version}</version>
       </dependency>
       <dependency>
         <groupId>io.skep</groupId>

@@ -1,0 +1,25 @@
+package io.skep.provision.inventory;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The content of {@code cluster.yaml}.
+ *
+ * @param daemon the {@code daemon.json} settings that all hosts share, including the LAN domain
+ * @param volumePolicy {@code pinned} or {@code docker}
+ */
+public record Inventory(
+        String name,
+        List<InventoryHost> hosts,
+        Map<String, Object> daemon,
+        String volumePolicy,
+        @Nullable BackupTarget backup) {
+    /**
+     * The restic repository for backups.
+     *
+     * @param schedule the schedule and retention that the file sets, by the field names of {@code /skep/backup}
+     */
+    public record BackupTarget(String repository, Map<String, Long> schedule) {}
+}

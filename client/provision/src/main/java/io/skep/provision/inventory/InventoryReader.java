@@ -1,0 +1,275 @@
+package io.skep.provision.inventory;
+
+import io.skep.common.Subnet;
+import io.skep.config.DaemonJsonCheck;
+import io.skep.provision.inventory.InventoryHost.EngineKind;
+import io.skep.provision.inventory.InventoryHost.Role;
+import io.skep.provision.ssh.JsonView;
+import io.skep.provision.ssh.SshTarget;
+import io.skep.provision.yaml.YamlException;
+import io.skep.provision.yaml.YamlPosition;
+import io.skep.provision.yaml.YamlReader;
+import io.skep.provision.yaml.YamlValue;
+import io.skep.provision.yaml.YamlValue.Mapping;
+import io.skep.provision.yaml.YamlValue.Member;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and validates {@code cluster.yaml}. Every error names the file and the line. */
+public final class InventoryReader {
+    public static final int HOSTS_MAX = 500;
+
+    /** Names a directory and docker contexts, where {@code default} is reserved. */
+    private static final Pattern NAME = Pattern.compile("(?!default$)[a-zA-Z0-9][a-zA-Z0-9_.-]{1,62}");
+
+    private static final Pattern URL_WITH_PASSWORD = Pattern.compile("://[^/@:\\s]{0,256}:[^/@\\s]{1,256}@");
+    private static final Set<String> TLS_KEYS = Set.of("tls", "tlsverify", "tlscacert", "tlscert", "tlskey");
+
+    private InventoryReader() {}
+
+    public static Inventory read(Path file) throws IOException {
+        try {
+            return parse(YamlReader.read(file));
+        } catch (NoSuchFileException e) {
+            throw new IOException(
+                    file + " does not exist; create it with \"skep cluster init HOST...\", or name another with -f", e);
+        }
+    }
+
+    /** Returns why a text is no cluster name, or null if it is one. */
+    public static @Nullable String nameError(String name) {
+        return NAME.matcher(name).matches()
+                ? null
+                : "invalid name \"" + name + "\": expected 2 to 63 letters, digits, dots, hyphens and underscores,"
+                        + " other than \"default\"";
+    }
+
+    static Inventory parse(YamlValue document) throws YamlException {
+        Mapping top = document.asMapping("the file");
+        top.allowOnly(List.of("name", "hosts", "daemon", "lan-domain", "volume-policy", "backup"));
+        String name = top.require("name").asText("name");
+        String nameError = nameError(name);
+        if (nameError != null) {
+            throw top.require("name").position().error(nameError);
+        }
+        Map<String, Object> daemon = daemon(top.get("daemon"), EngineKind.SKEP);
+        YamlValue domain = top.get("lan-domain");
+        if (domain != null) {
+            String text = domain.asText("lan-domain");
+            if (!text.matches("[A-Za-z0-9][A-Za-z0-9.-]{0,252}")) {
+                throw domain.position().error("invalid lan-domain \"" + text + "\": expected a domain such as home");
+            }
+            daemon.put("lan-domain", text);
+        }
+        YamlValue backup = top.get("backup");
+        return new Inventory(
+                name,
+                hosts(top.require("hosts")),
+                daemon,
+                choice(top, "volume-policy", "pinned", "docker"),
+                backup == null ? null : backup(backup.asMapping("backup")));
+    }
+
+    private static List<InventoryHost> hosts(YamlValue value) throws YamlException {
+        List<YamlValue> items = value.asList("hosts");
+        if (items.size() > HOSTS_MAX) {
+            throw value.position().error("the file exceeds the limit of " + HOSTS_MAX + " hosts");
+        }
+        List<InventoryHost> hosts = new ArrayList<>();
+        Map<String, YamlPosition> seen = new HashMap<>();
+        for (YamlValue item : items) {
+            InventoryHost host = host(
+                    item instanceof YamlValue.Scalar
+                            ? new Mapping(item.position(), Map.of("address", new Member(item.position(), item)))
+                            : item.asMapping("a host"));
+            YamlPosition first = seen.put(host.name().toLowerCase(Locale.ROOT), item.position());
+            if (first != null) {
+                throw item.position().error("duplicate host " + host.name() + "; it is also on line " + first.line());
+            }
+            hosts.add(host);
+        }
+        if (hosts.stream().noneMatch(InventoryHost::isManager)) {
+            throw value.position().error("no host is a manager; set \"role: manager\" on one, three or five hosts");
+        }
+        return List.copyOf(hosts);
+    }
+
+    private static InventoryHost host(Mapping host) throws YamlException {
+        host.allowOnly(List.of("address", "user", "role", "engine", "advertise", "labels", "daemon"));
+        YamlValue source = host.require("address");
+        SshTarget target;
+        String advertise = "";
+        try {
+            target = SshTarget.parse(source.asText("address"));
+            if (host.get("user") != null) {
+                source = host.require("user");
+                if (!target.user().isEmpty()) {
+                    throw source.position().error("the address names a user too; remove one of them");
+                }
+                target = new SshTarget(target.host(), source.asText("user"), target.port());
+            }
+        } catch (IllegalArgumentException e) {
+            throw source.position().error(String.valueOf(e.getMessage()));
+        }
+        if (host.get("advertise") != null) {
+            source = host.require("advertise");
+            try {
+                advertise = Subnet.text(Subnet.address(source.asText("advertise")));
+            } catch (IllegalArgumentException e) {
+                throw source.position()
+                        .error("invalid advertise \"" + source.asText("advertise") + "\": expected an IP address");
+            }
+        }
+        Role role = choice(host, "role", "worker", "manager").equals("manager") ? Role.MANAGER : Role.WORKER;
+        EngineKind engine =
+                choice(host, "engine", "skep", "docker").equals("skep") ? EngineKind.SKEP : EngineKind.DOCKER;
+        if (role == Role.MANAGER && engine == EngineKind.DOCKER) {
+            throw host.require("role")
+                    .position()
+                    .error("a Docker Engine can only be a worker; change the role or the engine");
+        }
+        return new InventoryHost(
+                target, role, engine, advertise, labels(host.get("labels")), daemon(host.get("daemon"), engine));
+    }
+
+    private static String choice(Mapping mapping, String key, String usual, String other) throws YamlException {
+        YamlValue value = mapping.get(key);
+        if (value == null) {
+            return usual;
+        }
+        String text = value.asText(key).toLowerCase(Locale.ROOT);
+        if (!text.equals(usual) && !text.equals(other)) {
+            throw value.position()
+                    .error("invalid " + key + " \"" + value.asText(key) + "\": expected " + usual + " or " + other);
+        }
+        return text;
+    }
+
+    private static Map<String, String> labels(@Nullable YamlValue value) throws YamlException {
+        Map<String, String> labels = new LinkedHashMap<>();
+        if (value instanceof YamlValue.Sequence list) {
+            for (YamlValue item : list.items()) {
+                String[] parts = item.asText("a label").split("=", 2);
+                labels.put(labelKey(item.position(), parts[0]), parts.length == 2 ? parts[1] : "");
+            }
+        } else if (value != null) {
+            for (Map.Entry<String, Member> label :
+                    value.asMapping("labels").members().entrySet()) {
+                labels.put(
+                        labelKey(label.getValue().position(), label.getKey()),
+                        label.getValue().value().asText("a label"));
+            }
+        }
+        return labels;
+    }
+
+    private static String labelKey(YamlPosition position, String key) throws YamlException {
+        if (!key.matches("[^\\s,=\\p{Cc}]+") || key.startsWith("io.skep.cluster.")) {
+            throw position.error("invalid label \"" + key
+                    + "\": a key has no spaces, commas or \"=\", and io.skep.cluster.* is reserved");
+        }
+        return key;
+    }
+
+    private static Map<String, Object> daemon(@Nullable YamlValue value, EngineKind engine) throws YamlException {
+        Map<String, Object> settings = new LinkedHashMap<>();
+        if (value == null) {
+            return settings;
+        }
+        for (Map.Entry<String, Member> entry :
+                value.asMapping("daemon").members().entrySet()) {
+            String key = entry.getKey();
+            YamlPosition position = entry.getValue().position();
+            Object setting = key.equals("log-opts")
+                    ? options(entry.getValue().value())
+                    : entry.getValue().value().toJson();
+            if (setting == null) {
+                throw position.error("\"" + key + "\" has no value");
+            }
+            if (TLS_KEYS.contains(key)) {
+                throw position.error("\"" + key + "\" is set by skep cluster apply; to use your own CA, see --certs");
+            }
+            String json = new JsonView(Map.of(key, setting)).toJson();
+            if (URL_WITH_PASSWORD.matcher(json).find() || json.contains("\"splunk-token\"")) {
+                throw position.error(
+                        "\"" + key + "\" contains a secret; set it in the host's own daemon.json, where it is kept");
+            }
+            String error = DaemonJsonCheck.firstError(json);
+            // dockerd accepts keys and values that Skep rejects.
+            if (error != null && (engine == EngineKind.SKEP || error.contains("did you mean"))) {
+                throw position.error(error);
+            }
+            settings.put(key, setting);
+        }
+        return settings;
+    }
+
+    /** Both daemons want strings here, also for {@code max-file: 3}. */
+    private static Map<String, String> options(YamlValue value) throws YamlException {
+        Map<String, String> options = new LinkedHashMap<>();
+        for (Map.Entry<String, Member> option :
+                value.asMapping("log-opts").members().entrySet()) {
+            options.put(option.getKey(), option.getValue().value().asText(option.getKey()));
+        }
+        return options;
+    }
+
+    private static Inventory.BackupTarget backup(Mapping backup) throws YamlException {
+        backup.allowOnly(
+                List.of("repository", "every", "start", "keep-last", "keep-daily", "keep-weekly", "keep-monthly"));
+        String repository = backup.require("repository").asText("repository");
+        YamlPosition position = backup.require("repository").position();
+        if (URL_WITH_PASSWORD.matcher(repository).find()) {
+            throw position.error(
+                    "the repository contains a secret; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY instead");
+        }
+        if (!repository.matches("(/|sftp:|s3:).+")) {
+            throw position.error("invalid repository \"" + repository
+                    + "\": expected an absolute directory, sftp:USER@HOST:PATH or s3:https://HOST/BUCKET");
+        }
+        Map<String, Long> schedule = new LinkedHashMap<>();
+        for (String period : List.of("Last", "Daily", "Weekly", "Monthly")) {
+            String key = "keep-" + period.toLowerCase(Locale.ROOT);
+            if (backup.get(key) != null) {
+                schedule.put("Keep" + period, (long)
+                        backup.require(key).asInteger(key, period.equals("Last") ? 1 : 0, 10_000));
+            }
+        }
+        YamlValue every = backup.get("every");
+        if (every != null) {
+            String text = every.asText("every");
+            if (!text.matches("0|(?=.)(\\d{1,3}h)?(\\d{1,4}m)?")) {
+                throw every.position()
+                        .error("invalid every \"" + text + "\": expected a duration such as 24h or 30m, or 0");
+            }
+            schedule.put(
+                    "IntervalSeconds",
+                    text.equals("0") ? 0 : Duration.parse("PT" + text).toSeconds());
+        }
+        YamlValue start = backup.get("start");
+        if (start != null) {
+            String text = start.asText("start");
+            try {
+                schedule.put("OffsetSeconds", (long) LocalTime.parse(text.indexOf(':') == 1 ? "0" + text : text)
+                        .toSecondOfDay());
+            } catch (DateTimeParseException e) {
+                throw start.position()
+                        .error("invalid start \"" + text + "\": expected a time of day in UTC such as 03:00");
+            }
+        }
+        return new Inventory.BackupTarget(repository, schedule);
+    }
+}

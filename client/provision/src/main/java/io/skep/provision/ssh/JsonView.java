@@ -1,0 +1,67 @@
+package io.skep.provision.ssh;
+
+import io.avaje.json.stream.BytesJsonWriter;
+import io.avaje.json.stream.JsonStream;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A value from {@link io.skep.common.JsonTree}, in which a missing field or one of another type reads as empty. */
+public record JsonView(@Nullable Object value) {
+    private static final JsonStream JSON =
+            JsonStream.builder().serializeEmpty(true).serializeNulls(true).build();
+
+    /** Returns the value at a path of field names. */
+    public JsonView at(String... path) {
+        Object found = value;
+        for (String name : path) {
+            found = found instanceof Map<?, ?> object ? object.get(name) : null;
+        }
+        return new JsonView(found);
+    }
+
+    public String text(String... path) {
+        return at(path).value instanceof String text ? text : "";
+    }
+
+    public long number(String... path) {
+        return at(path).value instanceof BigDecimal number ? number.longValue() : 0;
+    }
+
+    public boolean flag(String... path) {
+        return Boolean.TRUE.equals(at(path).value);
+    }
+
+    public List<JsonView> list(String... path) {
+        return at(path).value instanceof List<?> list
+                ? list.stream().map(JsonView::new).toList()
+                : List.of();
+    }
+
+    /** Returns a modifiable copy of an object's fields. */
+    public Map<String, @Nullable Object> fields(String... path) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        if (at(path).value instanceof Map<?, ?> object) {
+            object.forEach((name, field) -> fields.put(String.valueOf(name), field));
+        }
+        return fields;
+    }
+
+    /** Returns a modifiable copy of an object of strings. */
+    public Map<String, String> texts(String... path) {
+        Map<String, String> texts = new LinkedHashMap<>();
+        fields(path).forEach((name, field) -> texts.put(name, new JsonView(field).text()));
+        return texts;
+    }
+
+    /** Returns the value as indented JSON. */
+    public String toJson() {
+        BytesJsonWriter writer = JSON.bufferedWriterAsBytes();
+        writer.pretty(true);
+        writer.jsonValue(value);
+        return new String(writer.result(), StandardCharsets.UTF_8);
+    }
+}

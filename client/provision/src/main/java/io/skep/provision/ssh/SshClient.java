@@ -1,0 +1,147 @@
+package io.skep.provision.ssh;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts the system's {@code ssh}, so that the user's configuration, agent, jump hosts and known hosts apply. All
+ * commands for a host share one connection, except on Windows, whose client cannot do that. Thread-safe.
+ */
+public final class SshClient implements AutoCloseable {
+    private static final Duration PROMPT_TIMEOUT = Duration.ofMinutes(5);
+
+    private final @Nullable Path configFile;
+    private final boolean interactive;
+    private final @Nullable Path sockets;
+    private final Map<SshTarget, Integer> socketNumbers = new ConcurrentHashMap<>();
+    private final AtomicInteger nextSocket = new AtomicInteger();
+
+    /**
+     * Creates a client.
+     *
+     * @param configFile replaces {@code ~/.ssh/config}
+     * @param interactive whether ssh may ask about host keys and passwords on the terminal
+     */
+    public SshClient(@Nullable Path configFile, boolean interactive) throws IOException {
+        this.configFile = configFile;
+        this.interactive = interactive;
+        // The path of a socket is limited to 104 bytes, which the user's temporary directory on macOS nearly fills.
+        this.sockets = System.getProperty("os.name", "").startsWith("Windows")
+                ? null
+                : Files.createTempDirectory(Path.of("/tmp"), "skep-ssh");
+    }
+
+    /**
+     * Connects to a host. Questions on the terminal are asked for one host at a time.
+     *
+     * @throws IOException if the host is unreachable or rejects the login
+     */
+    public void connect(SshTarget target) throws IOException {
+        SshProcess.Result result = start(target, "exit").finish(SshProcess.NO_INPUT, Duration.ofMinutes(1));
+        if (interactive && needsAnswer(result)) {
+            synchronized (this) {
+                result = launch(target, List.of(), "exit").finish(SshProcess.NO_INPUT, PROMPT_TIMEOUT);
+            }
+        }
+        if (result.exitCode() == SshProcess.CONNECTION_FAILED) {
+            String fix = needsAnswer(result)
+                    ? "; make sure that ssh logs in to " + target.host() + " without a question"
+                    : "";
+            throw new IOException("unreachable: " + result.errors().replaceFirst("\\.$", "") + fix);
+        }
+    }
+
+    private static boolean needsAnswer(SshProcess.Result result) {
+        return result.exitCode() == SshProcess.CONNECTION_FAILED
+                && (result.errors().contains("Host key verification failed")
+                        || result.errors().contains("Permission denied"));
+    }
+
+    /**
+     * Starts a command in the user's login shell on a host.
+     *
+     * @param command contains no text from a user or a host, as any shell may parse it; send that to its input
+     */
+    public SshProcess start(SshTarget target, String command) throws IOException {
+        return launch(target, List.of("-o", "BatchMode=yes"), command);
+    }
+
+    private SshProcess launch(SshTarget target, List<String> options, String command) throws IOException {
+        List<String> line = commandLine(target, options);
+        line.add(command);
+        try {
+            return new SshProcess(new ProcessBuilder(line).start());
+        } catch (IOException e) {
+            throw new IOException("failed to run ssh; install the OpenSSH client", e);
+        }
+    }
+
+    private List<String> commandLine(SshTarget target, List<String> options) {
+        List<String> line = new ArrayList<>(List.of("ssh", "-T"));
+        if (configFile != null) {
+            line.addAll(List.of("-F", configFile.toAbsolutePath().toString()));
+        }
+        List<String> settings = new ArrayList<>(List.of(
+                "ConnectTimeout=15",
+                "ServerAliveInterval=10",
+                "ServerAliveCountMax=6",
+                "ClearAllForwardings=yes",
+                "RemoteCommand=none"));
+        if (sockets != null) {
+            int number = socketNumbers.computeIfAbsent(target, _ -> nextSocket.getAndIncrement());
+            settings.addAll(List.of(
+                    "ControlMaster=auto", "ControlPath=" + sockets.resolve("s" + number), "ControlPersist=300"));
+        }
+        settings.forEach(setting -> line.addAll(List.of("-o", setting)));
+        line.addAll(options);
+        if (!target.user().isEmpty()) {
+            line.addAll(List.of("-l", target.user()));
+        }
+        if (target.port() != 0) {
+            line.addAll(List.of("-p", Integer.toString(target.port())));
+        }
+        line.addAll(List.of("--", target.host()));
+        return line;
+    }
+
+    /** Closes the shared connections. */
+    @Override
+    public void close() throws IOException {
+        if (sockets == null) {
+            return;
+        }
+        List<Process> closing = new ArrayList<>();
+        for (Map.Entry<SshTarget, Integer> socket : socketNumbers.entrySet()) {
+            if (Files.exists(sockets.resolve("s" + socket.getValue()))) {
+                closing.add(new ProcessBuilder(commandLine(socket.getKey(), List.of("-O", "exit")))
+                        .redirectError(ProcessBuilder.Redirect.DISCARD)
+                        .start());
+            }
+        }
+        try {
+            for (Process process : closing) {
+                if (!process.waitFor(5, TimeUnit.SECONDS)) {
+                    process.destroy();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        try (Stream<Path> left = Files.list(sockets)) {
+            for (Path socket : left.toList()) {
+                Files.deleteIfExists(socket);
+            }
+        }
+        Files.delete(sockets);
+    }
+}

@@ -1,0 +1,150 @@
+package io.skep.provision.ssh;
+
+import io.skep.http.EngineConnection;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** A command that runs on a host. With {@code docker system dial-stdio} it is a connection to the host's API. */
+public final class SshProcess implements EngineConnection {
+    /** The exit code of ssh's own failures. */
+    public static final int CONNECTION_FAILED = 255;
+
+    public static final Input NO_INPUT = _ -> {};
+
+    private static final int OUTPUT_BYTES_MAX = 256 << 20;
+    private static final int ERROR_LENGTH_MAX = 4000;
+
+    /** Writes the standard input of a command. */
+    @FunctionalInterface
+    public interface Input {
+        void writeTo(OutputStream out) throws IOException;
+    }
+
+    /** Work that blocks on the command. */
+    @FunctionalInterface
+    public interface Exchange<T> {
+        T run() throws IOException;
+    }
+
+    /**
+     * The outcome of a command.
+     *
+     * @param output one character for each byte (ISO 8859-1)
+     * @param errors the end of its standard error
+     */
+    public record Result(int exitCode, String output, String errors) {}
+
+    private final Process process;
+    private final StringBuilder errors = new StringBuilder();
+    private final Thread errorReader;
+    private volatile boolean timedOut;
+
+    SshProcess(Process process) {
+        this.process = process;
+        this.errorReader = Thread.ofPlatform().daemon().start(this::readErrors);
+    }
+
+    private void readErrors() {
+        char[] buffer = new char[1024];
+        try (var in = process.errorReader(StandardCharsets.UTF_8)) {
+            for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+                synchronized (errors) {
+                    errors.append(buffer, 0, count).delete(0, Math.max(0, errors.length() - ERROR_LENGTH_MAX));
+                }
+            }
+        } catch (IOException _) {
+            // The process was ended.
+        }
+    }
+
+    /** Sends the input, and waits for the command to exit. */
+    public Result finish(Input input, Duration timeout) throws IOException {
+        Thread.ofPlatform().daemon().start(() -> {
+            try (OutputStream out = process.getOutputStream()) {
+                input.writeTo(out);
+            } catch (IOException _) {
+                // The command stopped reading, and its exit code tells why.
+            }
+        });
+        try {
+            return within(timeout, () -> {
+                byte[] output = process.getInputStream().readNBytes(OUTPUT_BYTES_MAX + 1);
+                if (output.length > OUTPUT_BYTES_MAX) {
+                    throw new IOException("the host's output exceeds the limit of 256 MiB");
+                }
+                int exitCode = process.onExit().join().exitValue();
+                return new Result(exitCode, new String(output, StandardCharsets.ISO_8859_1), errorOutput());
+            });
+        } finally {
+            close();
+        }
+    }
+
+    /** Runs an exchange with the command, and ends the command if that takes too long. */
+    public <T> T within(Duration timeout, Exchange<T> exchange) throws IOException {
+        CountDownLatch done = new CountDownLatch(1);
+        Thread.ofPlatform().daemon().start(() -> {
+            try {
+                if (!done.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                    timedOut = true;
+                    close();
+                }
+            } catch (InterruptedException _) {
+                close();
+            }
+        });
+        try {
+            T result = exchange.run();
+            if (!timedOut) {
+                return result;
+            }
+        } catch (IOException e) {
+            if (!timedOut) {
+                throw e;
+            }
+        } finally {
+            done.countDown();
+        }
+        throw new InterruptedIOException("no response within " + timeout.toSeconds() + " s");
+    }
+
+    @Override
+    public InputStream input() {
+        return process.getInputStream();
+    }
+
+    @Override
+    public OutputStream output() {
+        return process.getOutputStream();
+    }
+
+    @Override
+    public boolean isOpen() {
+        return process.isAlive();
+    }
+
+    @Override
+    public String errorOutput() {
+        try {
+            // A jump host's ssh keeps the pipe open for as long as the shared connection lasts.
+            var _ = errorReader.join(Duration.ofMillis(500));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        synchronized (errors) {
+            return errors.toString().strip();
+        }
+    }
+
+    @Override
+    public void close() {
+        // Process.destroy would wait for the streams, which a shared connection may still hold.
+        process.toHandle().destroy();
+    }
+}

@@ -1,0 +1,5 @@
+/** Runs scripts and API requests on hosts, through the system's {@code ssh}. */
+@NullMarked
+package io.skep.provision.ssh;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,204 @@
+package io.skep.provision.yaml;
+
+import io.skep.certs.TextDecoder;
+import io.skep.provision.yaml.YamlValue.Member;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.lowlevel.Parse;
+import org.snakeyaml.engine.v2.events.AliasEvent;
+import org.snakeyaml.engine.v2.events.CollectionEndEvent;
+import org.snakeyaml.engine.v2.events.CollectionStartEvent;
+import org.snakeyaml.engine.v2.events.DocumentStartEvent;
+import org.snakeyaml.engine.v2.events.Event;
+import org.snakeyaml.engine.v2.events.MappingStartEvent;
+import org.snakeyaml.engine.v2.events.NodeEvent;
+import org.snakeyaml.engine.v2.events.ScalarEvent;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.ReaderException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+
+/**
+ * Reads a file with one YAML document, in UTF-8 or in UTF-16 with a byte order mark. The limits on size and depth count
+ * an alias as what it stands for, so a caller may walk the result recursively.
+ */
+public final class YamlReader {
+    static final int BYTES_MAX = 1 << 20;
+    static final int DEPTH_MAX = 32;
+    static final int KEY_LENGTH_MAX = 1024;
+
+    /** Counts one for each value, and the characters of each scalar. */
+    private static final long EXPANDED_SIZE_MAX = 8L * BYTES_MAX;
+
+    private static final String STANDARD_TAGS = "tag:yaml.org,2002:";
+
+    private record Anchored(YamlValue value, long size, int height) {}
+
+    private final String file;
+    private final Iterator<Event> events;
+    private final Map<String, Anchored> anchors = new HashMap<>();
+    private long size;
+    private int deepest;
+
+    private YamlReader(String file, String text) {
+        this.file = file;
+        // One buffer for all, or a surrogate pair could be split between two.
+        LoadSettings settings =
+                LoadSettings.builder().setBufferSize(text.length() + 2).build();
+        this.events = new Parse(settings).parseString(text).iterator();
+    }
+
+    /** Reads a file. An empty one gives a null scalar. */
+    public static YamlValue read(Path file) throws IOException {
+        if (Files.isDirectory(file)) {
+            throw new IOException(file + " is a directory; name a YAML file");
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            return parse(file.toString(), in.readNBytes(BYTES_MAX + 1));
+        }
+    }
+
+    /** Reads the content of a file, which error messages call {@code file}. */
+    public static YamlValue parse(String file, byte[] content) throws YamlException {
+        YamlPosition start = new YamlPosition(file, 1);
+        if (content.length > BYTES_MAX) {
+            throw start.error("the file exceeds the limit of 1 MiB");
+        }
+        String text;
+        try {
+            text = TextDecoder.decode(content).replace("\r\n", "\n");
+        } catch (CharacterCodingException e) {
+            throw start.error("the file is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8");
+        }
+        if (text.indexOf('\0') >= 0) {
+            throw start.error("the file is binary, or UTF-16 without a byte order mark; save it as UTF-8");
+        }
+        try {
+            return new YamlReader(file, text).document();
+        } catch (MarkedYamlEngineException e) {
+            int line = e.getProblemMark().map(mark -> mark.getLine() + 1).orElse(1);
+            throw new YamlPosition(file, line).error("invalid YAML: " + e.getProblem());
+        } catch (ReaderException e) {
+            long breaks = text.codePoints()
+                    .takeWhile(c -> c != e.getCodePoint())
+                    .filter(c -> c == '\n')
+                    .count();
+            throw new YamlPosition(file, (int) breaks + 1)
+                    .error("invalid YAML: the character U+%04X is not allowed".formatted(e.getCodePoint()));
+        } catch (YamlEngineException e) {
+            throw start.error("invalid YAML: " + e.getMessage());
+        }
+    }
+
+    private YamlValue document() throws YamlException {
+        YamlValue document = new YamlValue.Scalar(new YamlPosition(file, 1), "", true);
+        while (events.hasNext()) {
+            if (events.next() instanceof DocumentStartEvent start) {
+                YamlValue next = value(events.next(), 1);
+                if (document.isNull()) {
+                    document = next;
+                } else if (!next.isNull()) {
+                    throw position(start).error("the file has a second document; remove the \"---\"");
+                }
+            }
+        }
+        return document;
+    }
+
+    private YamlValue value(Event event, int depth) throws YamlException {
+        YamlPosition position = position(event);
+        if (event instanceof AliasEvent alias) {
+            Anchored anchored = anchors.get(alias.getAlias().getValue());
+            if (anchored == null) {
+                throw position.error("the alias *" + alias.getAlias().getValue() + " has no anchor before it");
+            }
+            count(position, anchored.size(), depth + anchored.height());
+            return anchored.value();
+        }
+        long sizeBefore = size;
+        int deepestBefore = deepest;
+        deepest = 0;
+        count(position, 1, depth);
+        YamlValue value;
+        if (event instanceof ScalarEvent scalar) {
+            requireStandard(position, scalar.getTag().orElse(STANDARD_TAGS));
+            count(position, scalar.getValue().length(), depth);
+            boolean text =
+                    scalar.getTag().filter((STANDARD_TAGS + "str")::equals).isPresent();
+            value = new YamlValue.Scalar(position, scalar.getValue(), scalar.isPlain() && !text);
+        } else {
+            requireStandard(position, ((CollectionStartEvent) event).getTag().orElse(STANDARD_TAGS));
+            value = event instanceof MappingStartEvent ? mapping(position, depth) : sequence(position, depth);
+        }
+        Anchored anchored = new Anchored(value, size - sizeBefore, deepest - depth);
+        ((NodeEvent) event).getAnchor().ifPresent(anchor -> anchors.put(anchor.getValue(), anchored));
+        deepest = Math.max(deepest, deepestBefore);
+        return value;
+    }
+
+    private YamlValue sequence(YamlPosition position, int depth) throws YamlException {
+        List<YamlValue> items = new ArrayList<>();
+        for (Event event = events.next(); !(event instanceof CollectionEndEvent); event = events.next()) {
+            items.add(value(event, depth + 1));
+        }
+        return new YamlValue.Sequence(position, List.copyOf(items));
+    }
+
+    private YamlValue mapping(YamlPosition position, int depth) throws YamlException {
+        Map<String, Member> members = new LinkedHashMap<>();
+        List<YamlValue> merged = new ArrayList<>();
+        for (Event event = events.next(); !(event instanceof CollectionEndEvent); event = events.next()) {
+            YamlPosition at = position(event);
+            if (!(value(event, depth + 1) instanceof YamlValue.Scalar key)
+                    || key.text().length() > KEY_LENGTH_MAX) {
+                throw at.error("a key must be a text of at most " + KEY_LENGTH_MAX + " characters");
+            }
+            YamlValue value = value(events.next(), depth + 1);
+            if (key.plain() && key.text().equals("<<")) {
+                merged.addAll(value instanceof YamlValue.Sequence several ? several.items() : List.of(value));
+                continue;
+            }
+            Member first = members.put(key.text(), new Member(at, value));
+            if (first != null) {
+                throw at.error("duplicate key \"" + key.text() + "\"; it is also on line "
+                        + first.position().line());
+            }
+        }
+        for (YamlValue other : merged) {
+            other.asMapping("the value of <<").members().forEach(members::putIfAbsent);
+        }
+        return new YamlValue.Mapping(position, Collections.unmodifiableMap(members));
+    }
+
+    private void count(YamlPosition position, long added, int depth) throws YamlException {
+        size += added;
+        deepest = Math.max(deepest, depth);
+        if (depth > DEPTH_MAX) {
+            throw position.error("nesting exceeds the limit of " + DEPTH_MAX + " levels");
+        }
+        if (size > EXPANDED_SIZE_MAX) {
+            throw position.error("with its aliases expanded, the file exceeds the limit of 8 MiB");
+        }
+    }
+
+    private static void requireStandard(YamlPosition position, String tag) throws YamlException {
+        if (!tag.startsWith(STANDARD_TAGS)) {
+            throw position.error("unsupported tag " + tag + "; quote a value that starts with \"!\"");
+        }
+    }
+
+    private YamlPosition position(Event event) {
+        return new YamlPosition(
+                file, event.getStartMark().map(mark -> mark.getLine() + 1).orElse(1));
+    }
+}

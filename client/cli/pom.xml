@@ -12,6 +12,11 @@
   <artifactId>cli</artifactId>
   <description>The skep command line tool.</description>
 
+  <properties>
+    <!-- The commit being built; set by the caller if known. -->
+    <skep.commit/>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>
@@ -57,8 +62,12 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
-    <!-- Every module has this in test scope, which would exclude it at run time. bin/skep has the daemon's
-         StandardErrorLog as its logging backend; adding tinylog-impl would write every line twice. -->
+    <!-- Every module has these two in test scope, which would exclude them at run time. -->
+    <dependency>
+      <groupId>org.tinylog</groupId>
+      <artifactId>tinylog-impl</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <dependency>
       <groupId>org.tinylog</groupId>
       <artifactId>slf4j-tinylog</artifactId>
@@ -67,6 +76,12 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+        <filtering>true</filtering>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -92,10 +92,9 @@ final class DoctorCommand implements Callable<Integer> {
     /** The launcher looked for a JDK before this began, so there is one. */
     private static DoctorFinding java() {
         String what = Runtime.version() + " in " + System.getProperty("java.home");
-        Path program = Path.of(System.getProperty("java.library.path", ""))
-                .toAbsolutePath()
-                .getParent();
-        return program == null || Files.exists(program.resolve("aot.flags"))
+        // Only the launcher of the daemon's package sets this property to the build's directory of native libraries.
+        String libraries = System.getProperty("java.library.path", "");
+        return !libraries.endsWith("/native") || Files.exists(Path.of(libraries).resolveSibling("aot.flags"))
                 ? DoctorFinding.ok("java", what)
                 : DoctorFinding.warn(
                         "java",

@@ -1,6 +1,8 @@
 package io.skep.cli;
 
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -15,7 +17,7 @@ import picocli.CommandLine.Spec;
         description = "Manage a Skep cluster. For services, stacks, nodes and containers, use the docker CLI.",
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true,
-        versionProvider = Main.Version.class)
+        versionProvider = ClientVersion.class)
 public final class Main implements Runnable {
     @Spec
     private CommandSpec spec;
@@ -62,9 +64,12 @@ public final class Main implements Runnable {
                 .setExecutionExceptionHandler(failures::reportFailure);
     }
 
-    /** A subcommand that bin/skep implements; it is registered here only for the help. */
+    /** A subcommand that bin/skep implements. It gets here only from the client archive, which lacks the daemon. */
     private static CommandLine ofScript(String description) {
-        CommandSpec command = CommandSpec.create();
+        Callable<Integer> unavailable = () -> {
+            throw new IOException("the client archive cannot run a local cluster; install the Skep package on Linux");
+        };
+        CommandSpec command = CommandSpec.wrapWithoutInspection(unavailable);
         command.usageMessage().description(description);
         return new CommandLine(command);
     }
@@ -73,14 +78,5 @@ public final class Main implements Runnable {
     public void run() {
         PrintWriter out = spec.commandLine().getOut();
         spec.commandLine().usage(out);
-    }
-
-    /** Provides the version from the jar's manifest. */
-    static final class Version implements CommandLine.IVersionProvider {
-        @Override
-        public String[] getVersion() {
-            String version = Main.class.getPackage().getImplementationVersion();
-            return new String[] {"skep " + (version == null ? "(development)" : version)};
-        }
     }
 }

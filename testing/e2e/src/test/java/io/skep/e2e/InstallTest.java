@@ -22,14 +22,21 @@ class InstallTest {
     private static final String ARCHIVE = ARM ? "skep-arm64.tar.gz" : "skep-x64.tar.gz";
     private static final String PACKAGE = ARM ? "skep-arm64.deb" : "skep-amd64.deb";
 
+    /** Lists the files on a host that could be Skep's. */
+    private static final String FILES =
+            "find /etc /run /usr/{bin,lib,share/doc} /var/lib/{systemd,dpkg/info} -maxdepth 4"
+                    + " \\( -name '*skep*' -o -name 'docker' -o -name docker.sock \\) -prune -print";
+
     @TempDir
     private static Path folder;
 
     @BeforeAll
     static void buildPackages() {
-        assertThat(shell(HOME + "/bin/package --with-java --deb " + folder + "/skep.tar.gz")
+        assertThat(shell(HOME + "/bin/package --fast --with-java --deb " + folder + "/skep.tar.gz")
                         .lines())
                 .containsExactly(folder + "/skep.tar.gz", folder + "/" + ARCHIVE, folder + "/" + PACKAGE);
+        assertThat(shell("sha256sum --check SHA256SUMS").lines())
+                .containsExactlyInAnyOrder("skep.tar.gz: OK", ARCHIVE + ": OK", PACKAGE + ": OK");
     }
 
     @Test
@@ -37,9 +44,13 @@ class InstallTest {
         try (DebianLab lab = new DebianLab("deb", "10.62.3")) {
             DebianHost board = lab.addBare(1).getFirst();
             Files.copy(folder.resolve(PACKAGE), board.directory().resolve("skep.deb"));
+            List<String> filesBefore = board.shell(FILES).lines();
             assertThat(board.shell("SKEP_TRAIN=yes dpkg --install skep.deb 2>&1")
-                            .expect())
-                    .doesNotContain("skep: ");
+                            .lines())
+                    .filteredOn(line -> line.startsWith("skep: ") && !line.startsWith("skep: still creating"))
+                    .satisfiesExactly(
+                            line -> assertThat(line).startsWith("skep: creating the AOT cache"),
+                            line -> assertThat(line).startsWith("skep: created the AOT cache"));
             assertThat(board.shell("systemctl is-enabled skepd.{socket,service}; systemctl is-active skepd")
                             .lines())
                     .containsExactly("enabled", "enabled", "active");
@@ -66,10 +77,7 @@ class InstallTest {
                     .isEmpty();
             assertThat(board.shell("systemctl is-active skepd.{socket,service}").out())
                     .isEqualTo("inactive\ninactive\n");
-            assertThat(board.shell(
-                                    "ls -d /usr/lib/skep /usr/bin/{skep*,docker} /etc/skep/* /etc/systemd/system/*/skep*")
-                            .out())
-                    .isEmpty();
+            assertThat(board.shell(FILES).lines()).isSubsetOf(filesBefore);
             assertThat(board.directory().resolve("data")).isNotEmptyDirectory();
         }
     }

@@ -1,0 +1,83 @@
+package io.skep.provision.host;
+
+import io.skep.certs.TextDecoder;
+import io.skep.common.JsonTree;
+import io.skep.common.Subnet;
+import io.skep.provision.ssh.JsonView;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The output of a script that reports facts, one {@code KEY VALUE} per line. A key may repeat. */
+final class FactLines {
+    private final Map<String, List<String>> values = new HashMap<>();
+
+    FactLines(String output) {
+        new String(output.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8)
+                .lines()
+                .forEach(line -> {
+                    String[] parts = line.split(" ", 2);
+                    values.computeIfAbsent(parts[0], _ -> new ArrayList<>())
+                            .add(parts.length == 2 ? parts[1].strip() : "");
+                });
+    }
+
+    List<String> all(String key) {
+        return values.getOrDefault(key, List.of());
+    }
+
+    boolean has(String key) {
+        return values.containsKey(key);
+    }
+
+    String text(String key) {
+        return has(key) ? all(key).getFirst() : "";
+    }
+
+    /** Returns a word of a value, counted from 0, or nothing. */
+    static String word(String value, int index) {
+        String[] words = value.split(" ", -1);
+        return index < words.length ? words[index] : "";
+    }
+
+    /** Returns a value that is in Base64. */
+    byte[] bytes(String key) {
+        return Base64.getMimeDecoder().decode(text(key));
+    }
+
+    String file(String key) {
+        return new String(bytes(key), StandardCharsets.ISO_8859_1);
+    }
+
+    /** Returns the values of the form {@code LINK ADDRESS[/LENGTH]}. */
+    List<MachineFacts.LinkSubnet> subnets(String key) {
+        List<MachineFacts.LinkSubnet> subnets = new ArrayList<>();
+        for (String value : all(key)) {
+            int space = value.lastIndexOf(' ');
+            String address = value.substring(space + 1);
+            subnets.add(new MachineFacts.LinkSubnet(
+                    value.substring(0, Math.max(space, 0)),
+                    Subnet.parse(
+                            address.contains("/") ? address : address + (address.contains(":") ? "/128" : "/32"))));
+        }
+        return subnets;
+    }
+
+    /** Parses a JSON object as editors save it. An empty file is an empty object. */
+    static JsonView jsonObject(String name, byte[] content) throws IOException {
+        try {
+            String text = TextDecoder.decode(content);
+            Object value = text.isBlank() ? Map.of() : JsonTree.read(text.getBytes(StandardCharsets.UTF_8));
+            if (value instanceof Map) {
+                return new JsonView(value);
+            }
+        } catch (IOException e) {
+            throw new IOException(name + ": " + e.getMessage() + "; correct or remove the file", e);
+        }
+        throw new IOException(name + " is not a JSON object; correct or remove the file");
+    }
+}

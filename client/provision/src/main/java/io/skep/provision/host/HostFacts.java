@@ -1,0 +1,21 @@
+package io.skep.provision.host;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The observed state of a host.
+ *
+ * @param swarm null if the daemon is not running or does not respond
+ */
+public record HostFacts(
+        MachineFacts machine, DaemonFacts daemon, @Nullable SwarmFacts swarm) {
+    /** Returns whether the host is in a swarm, also if its daemon is stopped. */
+    public boolean isMember() {
+        return swarm == null ? !daemon.swarmCa().isEmpty() : !swarm.state().equals("inactive");
+    }
+
+    /** Returns the node ID, or nothing if it is not known. */
+    public String nodeId() {
+        return swarm == null ? "" : swarm.nodeId();
+    }
+}

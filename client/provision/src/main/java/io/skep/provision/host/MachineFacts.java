@@ -1,0 +1,64 @@
+package io.skep.provision.host;
+
+import io.skep.common.Subnet;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The observed state of a host, apart from its daemon.
+ *
+ * @param architecture {@code x64}, {@code arm64}, or what the host calls another one
+ * @param clockOffset how far the host's clock is ahead of this computer's
+ * @param sshAddress the host's end of the ssh connection; empty if unknown
+ * @param addresses with their prefix lengths
+ * @param routes IPv4, without the default route
+ * @param listeners the name of the process on each port, by keys such as {@code 2377/tcp}
+ * @param missingPackages Debian's names of the programs that Skep uses and the host lacks
+ * @param firewall the name of the active firewall; empty if there is none
+ * @param runningUnits those of {@code skepd} and {@code docker} that are running
+ */
+public record MachineFacts(
+        boolean windows,
+        String hostname,
+        String machineId,
+        String operatingSystem,
+        String architecture,
+        String kernel,
+        boolean systemd,
+        boolean apt,
+        Duration clockOffset,
+        String sshAddress,
+        List<LinkSubnet> addresses,
+        List<LinkSubnet> routes,
+        Map<String, String> listeners,
+        List<String> missingModules,
+        List<String> missingPackages,
+        String firewall,
+        Set<FirewallRule> firewallRules,
+        Set<String> runningUnits) {
+    /** An address or a route of a network interface. */
+    public record LinkSubnet(String link, Subnet subnet) {
+        /** Returns whether Skep or Docker created the interface. */
+        public boolean isForContainers() {
+            return link.matches("docker.*|skep.*|br-[0-9a-z]{12}|veth.*|vEthernet \\(nat\\)");
+        }
+
+        public String address() {
+            return Subnet.text(subnet.address());
+        }
+    }
+
+    /** Returns the host name in lower case, with only the characters that a file or a docker context may have. */
+    public String safeName() {
+        String name = hostname.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9.-]", "-");
+        String valid = name.matches("(?!ca$)[a-z0-9](.*[a-z0-9])?") ? name : "host-" + name + "0";
+        return valid.substring(0, Math.min(valid.length(), 63));
+    }
+
+    public boolean owns(String address) {
+        return addresses.stream().anyMatch(own -> own.address().equals(address));
+    }
+}

@@ -1,0 +1,88 @@
+package io.skep.provision.host;
+
+import io.skep.provision.ssh.RootShell;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A Linux host that runs Skep. An installation or upgrade is {@link #upload}, {@link #install}, and then either
+ * {@link #commit} or {@link #rollBack}; until then the host reports it as interrupted.
+ */
+public final class SkepHost extends LinuxHost {
+    private static final String DIAL = """
+            socket=/run/docker.sock
+            [ ! -e /etc/systemd/system/skepd.socket.d/beside-docker.conf ] || socket=/run/skep.sock
+            exec perl "$(skep_home)/packaging/docker" --host "unix://$socket" system dial-stdio
+            """;
+
+    public SkepHost(RootShell shell, InstantSource clock) {
+        super(shell, clock, "skepd", "skep", DIAL);
+    }
+
+    @Override
+    List<String> localListeners(String command) {
+        return List.of("fd://");
+    }
+
+    @Override
+    String dropIn(DaemonFacts daemon, DaemonFiles files) {
+        return "";
+    }
+
+    /** Copies a package to the host, where it changes nothing yet. */
+    public void upload(SkepPackage file) throws IOException {
+        var _ = shell().run(
+                        HostScripts.load("upload"),
+                        variables(Map.of("FORMAT", file.format(), "SHA256", file.sha256())),
+                        out -> Files.copy(file.path(), out),
+                        TIMEOUT);
+    }
+
+    /**
+     * Installs the uploaded package, and starts or restarts skepd unless Docker has the socket.
+     *
+     * @param dependencies from {@link MachineFacts#missingPackages}
+     */
+    public void install(SkepPackage file, List<String> dependencies) throws IOException {
+        api().close();
+        run(Map.of("FORMAT", file.format(), "PACKAGES", String.join(" ", dependencies)), "packages", "install");
+    }
+
+    /** Ends an installation, and deletes the previous version. */
+    public void commit() throws IOException {
+        run(Map.of(), "commit");
+    }
+
+    /** Returns to the version before {@link #install}. */
+    public void rollBack() throws IOException {
+        api().close();
+        run(Map.of(), "rollback");
+    }
+
+    /** Installs some of {@link MachineFacts#missingPackages}. */
+    public void installDependencies(List<String> dependencies) throws IOException {
+        var _ = shell().run(
+                        HostScripts.load("packages") + "lock\ninstall_dependencies\n",
+                        variables(Map.of("PACKAGES", String.join(" ", dependencies))),
+                        TIMEOUT);
+    }
+
+    /** Returns a tar.gz of a manager's swarm directory, for a version that cannot make a backup. */
+    public byte[] copyState(HostFacts facts) throws IOException {
+        return run(Map.of("DATA_ROOT", dataRoot(facts.daemon().settings())), "copy-state")
+                .getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    @Override
+    public void reset(HostFacts facts, DaemonFiles original, boolean volumes) throws IOException {
+        api().close();
+        run(Map.of("DATA_ROOT", dataRoot(facts.daemon().settings()), "VOLUMES", volumes ? "yes" : ""), "uninstall");
+        if (!facts.daemon().managed().fields().isEmpty()) {
+            configure(facts, original, false);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.skep.provision.host;
+
+import io.skep.common.Digests;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.commons.compress.archivers.ar.ArArchiveInputStream;
+import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
+import org.apache.commons.compress.compressors.CompressorStreamFactory;
+
+/**
+ * A package from {@code bin/package} that includes Java: a Debian package or an archive.
+ *
+ * @param format {@code deb} or {@code tar.gz}
+ * @param architecture {@code x64} or {@code arm64}
+ * @param build the name of its directory in {@code program}
+ */
+public record SkepPackage(Path path, String format, String architecture, String build) {
+    private static final Pattern FILE_NAME = Pattern.compile("skep.*[-_](amd64|x64|arm64)\\.(deb|tar\\.gz)");
+    private static final Pattern PROGRAM =
+            Pattern.compile("(?:\\./)?(?:usr/lib/skep/packed|skep/program)/([\\w.+~-]+)/.*");
+
+    /** Reads a package, or all packages in a directory. */
+    public static List<SkepPackage> find(Path path) throws IOException {
+        if (!Files.isDirectory(path)) {
+            return List.of(read(path));
+        }
+        List<SkepPackage> packages = new ArrayList<>();
+        try (Stream<Path> files = Files.list(path)) {
+            for (Path file : files.sorted().toList()) {
+                if (FILE_NAME.matcher(String.valueOf(file.getFileName())).matches()) {
+                    packages.add(read(file));
+                }
+            }
+        }
+        return packages;
+    }
+
+    private static SkepPackage read(Path file) throws IOException {
+        Matcher name = FILE_NAME.matcher(String.valueOf(file.getFileName()));
+        String build = "";
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+            try {
+                build = !name.matches() ? "" : name.group(2).equals("deb") ? buildOfDeb(in) : buildOfTar(in);
+            } catch (IOException e) {
+                throw new IOException(file + " is damaged (" + e.getMessage() + "); build or copy it again", e);
+            }
+        }
+        if (build.isEmpty()) {
+            throw new IOException(
+                    file + " is not a Skep package with Java, such as skep-amd64.deb or skep-arm64.tar.gz");
+        }
+        return new SkepPackage(file, name.group(2), name.group(1).equals("arm64") ? "arm64" : "x64", build);
+    }
+
+    private static String buildOfDeb(InputStream in) throws IOException {
+        ArArchiveInputStream members = new ArArchiveInputStream(in);
+        for (var member = members.getNextEntry(); member != null; member = members.getNextEntry()) {
+            if (member.getName().startsWith("data.tar")) {
+                return member.getName().equals("data.tar")
+                        ? firstBuild(members)
+                        : buildOfTar(new BufferedInputStream(members));
+            }
+        }
+        return "";
+    }
+
+    private static String buildOfTar(InputStream compressed) throws IOException {
+        return firstBuild(new CompressorStreamFactory().createCompressorInputStream(compressed));
+    }
+
+    private static String firstBuild(InputStream tar) throws IOException {
+        TarArchiveInputStream entries = new TarArchiveInputStream(tar);
+        for (var entry = entries.getNextEntry(); entry != null; entry = entries.getNextEntry()) {
+            Matcher program = PROGRAM.matcher(entry.getName());
+            if (program.matches()) {
+                return program.group(1);
+            }
+        }
+        return "";
+    }
+
+    /** Returns whether a build is known to be older than another. A build is named after the time when it was made. */
+    public static boolean isOlder(String build, String other) {
+        return build.matches("\\d{19}") && other.matches("\\d{19}") && build.compareTo(other) < 0;
+    }
+
+    String sha256() throws IOException {
+        try (DigestInputStream in = new DigestInputStream(Files.newInputStream(path), Digests.sha256())) {
+            in.transferTo(OutputStream.nullOutputStream());
+            return HexFormat.of().formatHex(in.getMessageDigest().digest());
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package io.skep.provision.host;
+
+import io.skep.provision.ssh.JsonView;
+import io.skep.provision.ssh.RemoteApi;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * What a daemon says about its place in a swarm.
+ *
+ * @param state {@code inactive}, {@code pending}, {@code active}, {@code error} or {@code locked}
+ * @param manager whether it serves cluster commands
+ * @param managers the addresses of the managers that it knows, with their ports
+ */
+public record SwarmFacts(
+        String state, String nodeId, String address, boolean manager, String clusterId, List<String> managers) {
+    public static SwarmFacts read(RemoteApi api) throws IOException {
+        JsonView swarm = api.get("/info", Duration.ofSeconds(30)).at("Swarm");
+        return new SwarmFacts(
+                swarm.text("LocalNodeState"),
+                swarm.text("NodeID"),
+                swarm.text("NodeAddr"),
+                swarm.flag("ControlAvailable"),
+                swarm.text("Cluster", "ID"),
+                swarm.list("RemoteManagers").stream()
+                        .map(peer -> peer.text("Addr"))
+                        .toList());
+    }
+}

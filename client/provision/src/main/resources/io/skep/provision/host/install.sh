@@ -1,0 +1,47 @@
+# shellcheck shell=sh
+# Installs the uploaded package, and starts the new skepd unless Docker is running. The files of a working installation
+# stay beside it as hard links, for rollback.sh.
+lock
+file=${state:?}/package.$FORMAT
+home=$(skep_home)
+if [ ! -e "$state/installing" ] && [ -s "$home/program/current" ]; then
+  rm -rf "$home.previous" "$home.previous.new"
+  cp -al "$home" "$home.previous.new"
+  systemctl show --value -p FragmentPath skepd.service skepd.socket | while read -r unit; do
+    [ -z "$unit" ] || { mkdir -p "$home.previous.new/units${unit%/*}" && cp -p "$unit" "$home.previous.new/units$unit"; }
+  done
+  mv "$home.previous.new" "$home.previous"
+fi
+touch "$state/installing"
+sync "$state/installing" "$state"
+before=$(systemctl show --value -p InvocationID skepd.service)
+systemctl reset-failed skepd.service skepd.socket 2>/dev/null || true
+
+if [ "$FORMAT" = deb ]; then
+  # apt adds the recommended packages to a new installation; without a mirror, what the host has must do.
+  # shellcheck disable=SC2086
+  if [ -n "$home" ] && [ -z "$PACKAGES" ] && quietly dpkg --force-confdef --force-confold -i "$file" 2>/dev/null; then
+    :
+  elif ! apt_install --reinstall --allow-downgrades "$file" $PACKAGES; then
+    [ -z "$PACKAGES" ] || fail "failed to install Skep with $PACKAGES"
+    quietly dpkg --force-confdef --force-confold -i "$file" || fail "failed to install the package"
+  fi
+else
+  install_dependencies
+  mkdir -p /opt
+  quietly tar -C /opt --no-same-owner -xzf "$file" || fail "failed to unpack the package in /opt"
+  ln -sf /opt/skep/bin/skep /opt/skep/bin/skepd /usr/bin/
+  cp /opt/skep/packaging/systemd/skepd.service /opt/skep/packaging/systemd/skepd.socket /etc/systemd/system/
+  has docker || ln -sf /opt/skep/packaging/docker /usr/bin/
+  quietly /opt/skep/bin/lib/train 2>/dev/null || true
+  systemctl daemon-reload
+  systemctl --quiet enable skepd.socket skepd.service
+fi
+
+if ! systemctl --quiet is-active docker.socket || [ -e /etc/systemd/system/skepd.socket.d/beside-docker.conf ]; then
+  # The Debian package has restarted the daemon, unless that failed or a policy forbids it.
+  if ! systemctl --quiet is-active skepd.service || [ "$(systemctl show --value -p InvocationID skepd.service)" = "$before" ]; then
+    restart_daemon || fail "skepd did not start"
+  fi
+  rm -f "$state/skepd.restart"
+fi

@@ -1,0 +1,28 @@
+# shellcheck shell=sh
+# Stops Skep's containers, and removes Skep and its data. Volumes and local backups stay unless VOLUMES is set.
+lock
+if [ -d /opt/skep/bin ] && [ "$(skep_home)" = /opt/skep ]; then
+  # With SIGPWR, skepd stops its containers and removes its networks.
+  override=/run/systemd/system/skepd.service.d/zz-remove.conf
+  mkdir -p "${override%/*}"
+  printf '[Service]\nKillSignal=SIGPWR\n' >"$override"
+  systemctl daemon-reload
+  quietly systemctl start skepd.service 2>/dev/null || true
+  quietly systemctl disable --now skepd.service skepd.socket 2>/dev/null || true
+  rm -f "$override" /etc/systemd/system/skepd.service /etc/systemd/system/skepd.socket /usr/bin/skep /usr/bin/skepd
+  systemctl daemon-reload
+  [ "$(readlink /usr/bin/docker)" != /opt/skep/packaging/docker ] || rm /usr/bin/docker
+  rm -rf /opt/skep
+elif has dpkg && dpkg -s skep >/dev/null 2>&1; then
+  quietly dpkg --force-remove-reinstreq --remove skep || fail "failed to remove the package"
+  # dpkg does not know the files that a rollback put back.
+  rm -rf /usr/lib/skep
+fi
+rm -rf /usr/lib/skep.previous /opt/skep.previous
+if cd "$DATA_ROOT" 2>/dev/null; then
+  # By name, because data-root may be a directory with other content.
+  rm -rf --one-file-system swarm containerd runtimes sockets access clock
+  [ ! -d engine ] || find engine -mindepth 1 -maxdepth 1 ! -name volumes -exec rm -rf --one-file-system {} +
+  [ -z "$VOLUMES" ] || rm -rf --one-file-system engine backups
+fi
+rm -f "${state:?}/installing" "$state"/package.*

@@ -29,7 +29,13 @@ final class TaskVolumes {
     /** Checks that no volume is missing or stale. Creating the container would create a missing one empty. */
     void require(Task task) throws TaskFailure, IOException {
         for (VolumeClaim claim : VolumeClaims.pinned(task)) {
-            require(claim, find(claim.getName()));
+            Volume volume = find(claim.getName());
+            require(claim, volume);
+            if (volume != null && VolumeGeneration.hasLostData(volume)) {
+                // The volume was released, so the task may start empty.
+                mark(claim, volume);
+                Files.setAttribute(Files.createDirectories(Path.of(volume.getMountpoint())), "unix:mode", 0755);
+            }
         }
     }
 
@@ -44,12 +50,16 @@ final class TaskVolumes {
     void mark(VolumeClaim claim) throws TaskFailure, IOException {
         Volume volume = find(claim.getName());
         require(claim, volume);
+        if (volume != null && VolumeGeneration.appliesTo(volume)) {
+            mark(claim, volume);
+        }
+    }
+
+    /** Synchronized because tasks that share a volume start at the same time, and would use one temporary file. */
+    private synchronized void mark(VolumeClaim claim, Volume volume) throws IOException {
         VolumeGeneration wanted = new VolumeGeneration(claim.getUid(), claim.getGeneration());
-        // Tasks that share a volume start at the same time, and would use the same temporary file.
-        synchronized (this) {
-            if (volume != null && VolumeGeneration.appliesTo(volume) && !wanted.equals(VolumeGeneration.of(volume))) {
-                wanted.mark(volume);
-            }
+        if (!wanted.equals(VolumeGeneration.of(volume))) {
+            wanted.mark(volume);
         }
     }
 
@@ -66,8 +76,7 @@ final class TaskVolumes {
         VolumeGeneration mark = volume == null ? null : VolumeGeneration.of(volume);
         VolumeClaims.require(
                 claim,
-                volume != null
-                        && (!VolumeGeneration.appliesTo(volume) || Files.isDirectory(Path.of(volume.getMountpoint()))),
+                volume != null && !VolumeGeneration.hasLostData(volume),
                 mark != null && mark.uid().equals(claim.getUid()) ? mark.number() : 0);
     }
 

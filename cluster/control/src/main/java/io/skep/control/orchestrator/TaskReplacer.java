@@ -17,13 +17,13 @@ public final class TaskReplacer {
         this.slots = slots;
     }
 
-    /** Returns the tasks of a task's slot that are not being shut down, oldest first. */
+    /** Returns the tasks of a task's slot that have not terminated and are not being shut down, oldest first. */
     public List<Task> desiredInSlot(ClusterState state, Task task) {
         Service service = state.services().get(task.getServiceId());
         return service == null
                 ? List.of()
                 : slots.tasks(state, SlotKey.of(service, task)).stream()
-                        .filter(TaskStates::isDesired)
+                        .filter(other -> TaskStates.isDesired(other) && !TaskStates.isTerminal(other))
                         .toList();
     }
 

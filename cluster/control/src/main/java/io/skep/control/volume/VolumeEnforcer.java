@@ -138,9 +138,7 @@ public final class VolumeEnforcer implements Loop {
                 .map(VolumeRecord::getName)
                 .toList();
         for (Task older : slot.subList(0, slot.size() - 1)) {
-            if (!TaskStates.isTerminal(older)
-                    && NamedMount.of(older).stream()
-                            .anyMatch(mount -> mount.isWriter() && needed.contains(mount.name()))) {
+            if (NamedMount.of(older).stream().anyMatch(mount -> mount.isWriter() && needed.contains(mount.name()))) {
                 TaskStates.raiseDesiredState(transaction, older, TaskState.SHUTDOWN);
             }
         }

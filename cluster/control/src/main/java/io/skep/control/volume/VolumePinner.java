@@ -44,6 +44,16 @@ public final class VolumePinner implements Loop {
     /** The IDs of the services that mount each name. Names with a slot number are not indexed. */
     private final Map<String, Set<String>> servicesByName = new HashMap<>();
 
+    private final Set<String> servicesWithSlotNames = new TreeSet<>();
+
+    /** These two are computed on demand and kept for one turn, by volume name and by service ID. */
+    private @Nullable Map<String, List<Use>> slotUses;
+
+    private final Map<String, Map<String, List<Task>>> tasksByService = new HashMap<>();
+
+    /** The services whose spec has changed. Only they change existing records, so that a new leader changes none. */
+    private final Set<String> changedServices = new HashSet<>();
+
     private final Set<String> servicesToCheck = new LinkedHashSet<>();
     private boolean checkAll = true;
 
@@ -86,11 +96,13 @@ public final class VolumePinner implements Loop {
             return;
         }
         if (before != null) {
+            servicesWithSlotNames.remove(before.getId());
             for (String name : fixedNames(before)) {
                 Set<String> services = servicesByName.getOrDefault(name, new TreeSet<>());
                 services.remove(before.getId());
                 // The others may have been left with a single writer.
                 servicesToCheck.addAll(services);
+                changedServices.addAll(services);
                 if (services.isEmpty()) {
                     servicesByName.remove(name);
                 }
@@ -99,10 +111,14 @@ public final class VolumePinner implements Loop {
         if (after != null && after.getSpec().getTask().getContainer().getMountsCount() > 0) {
             index(after);
             servicesToCheck.add(after.getId());
+            changedServices.add(after.getId());
         }
     }
 
     private void index(Service service) {
+        if (NamedMount.of(service, 1).stream().anyMatch(NamedMount::perSlot)) {
+            servicesWithSlotNames.add(service.getId());
+        }
         for (String name : fixedNames(service)) {
             servicesByName.computeIfAbsent(name, _ -> new TreeSet<>()).add(service.getId());
         }
@@ -142,16 +158,20 @@ public final class VolumePinner implements Loop {
             }
         }
         servicesToCheck.clear();
+        changedServices.clear();
+        slotUses = null;
+        tasksByService.clear();
         surveyedNodes.clear();
         surveyedCopies.clear();
     }
 
     private void check(Transaction transaction, Instant now, Service service) {
-        Map<String, Map<String, List<Task>>> tasksByService = new HashMap<>();
         for (NamedMount mount : VolumeRecords.mounts(transaction.state(), service)) {
             VolumeRecord volume = transaction.state().volumes().get(mount.name());
             if (volume != null) {
-                update(transaction, service, mount, volume);
+                if (changedServices.contains(service.getId())) {
+                    update(transaction, service, mount, volume);
+                }
             } else if (NamedMount.asksForRecord(mount.mount()) || isPinnedByPolicy(transaction, service, mount)) {
                 List<Task> tasks = new ArrayList<>();
                 for (String id : users(service, mount)) {
@@ -243,24 +263,47 @@ public final class VolumePinner implements Loop {
     private record Use(Service service, NamedMount mount) {}
 
     private boolean anyUser(ClusterState state, Service service, NamedMount mount, Predicate<Use> wanted) {
-        if (wanted.test(new Use(service, mount))) {
-            return true;
-        }
-        for (String id : servicesByName.getOrDefault(mount.name(), Set.of())) {
-            Service user = state.services().get(id);
-            if (user != null
-                    && NamedMount.of(user, TaskStates.isGlobal(user) ? 0 : 1).stream()
-                            .anyMatch(
-                                    other -> other.name().equals(mount.name()) && wanted.test(new Use(user, other)))) {
-                return true;
-            }
-        }
-        return false;
+        return wanted.test(new Use(service, mount))
+                || uses(state, mount.name()).stream().anyMatch(wanted);
     }
 
+    /** Returns the mounts of a volume in all services. */
+    private List<Use> uses(ClusterState state, String name) {
+        List<Use> uses = new ArrayList<>(slotUses(state).getOrDefault(name, List.of()));
+        for (String id : servicesByName.getOrDefault(name, Set.of())) {
+            Service user = state.services().get(id);
+            if (user != null) {
+                NamedMount.of(user, TaskStates.isGlobal(user) ? 0 : 1).stream()
+                        .filter(mount -> mount.name().equals(name))
+                        .forEach(mount -> uses.add(new Use(user, mount)));
+            }
+        }
+        return uses;
+    }
+
+    private Map<String, List<Use>> slotUses(ClusterState state) {
+        Map<String, List<Use>> known = slotUses;
+        if (known == null) {
+            known = new HashMap<>();
+            for (String id : servicesWithSlotNames) {
+                Service user = state.services().get(id);
+                if (user != null) {
+                    for (NamedMount mount : VolumeRecords.mounts(state, user)) {
+                        known.computeIfAbsent(mount.name(), _ -> new ArrayList<>())
+                                .add(new Use(user, mount));
+                    }
+                }
+            }
+            slotUses = known;
+        }
+        return known;
+    }
+
+    /** Includes every service with slot numbers in its names: a slot that was scaled away may still have a task. */
     private Set<String> users(Service service, NamedMount mount) {
         Set<String> users = new TreeSet<>(servicesByName.getOrDefault(mount.name(), Set.of()));
         users.add(service.getId());
+        users.addAll(servicesWithSlotNames);
         return users;
     }
 

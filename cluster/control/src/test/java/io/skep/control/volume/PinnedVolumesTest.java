@@ -303,6 +303,33 @@ final class PinnedVolumesTest {
     }
 
     @Test
+    void adoptsSlotVolumesThatServicesShare() {
+        deploy(on("a", service("db", 1, mount("data-{{.Task.Slot}}"))));
+        deploy(on("b", service("other", 1, mount("data-{{.Task.Slot}}"))));
+        run(policy(Policy.PINNED));
+        assertThat(volume("data-1").getAmbiguous()).isTrue();
+
+        run(adopt("data-1", "a"));
+        assertThat(nodesOf(DB)).containsExactly("a");
+        assertThat(nodesOf("other-id")).isEmpty();
+    }
+
+    @Test
+    void jobThatRanBeforeContinuesAfterARelease() {
+        pinnedDatabase();
+        Service.Builder job = service("dump", 1, mount("data"));
+        job.getSpecBuilder()
+                .setReplicatedJob(ReplicatedJob.newBuilder().setMaxConcurrent(1).setTotalCompletions(1));
+        deploy(job);
+        cluster.update("dump-id", spec -> spec.getTaskBuilder().setForceUpdate(1));
+        run(release("data"));
+
+        assertThat(cluster.tasksOf("dump-id"))
+                .extracting(task -> task.getStatus().getState())
+                .containsExactlyInAnyOrder(TaskState.COMPLETE, TaskState.SHUTDOWN, TaskState.COMPLETE);
+    }
+
+    @Test
     void thePolicyLeavesOtherVolumesAlone() {
         run(policy(Policy.PINNED));
         Mount.Builder nfs = mount("nfs");

@@ -26,6 +26,11 @@ public record VolumeGeneration(String uid, long number) {
         return Volumes.isOnThisNode(volume) && !volume.containsOptions("device");
     }
 
+    /** Returns whether someone has deleted a volume's data directory behind the engine's back. */
+    public static boolean hasLostData(Volume volume) {
+        return appliesTo(volume) && !Files.isDirectory(Path.of(volume.getMountpoint()));
+    }
+
     /** Returns the mark of a volume, or null if it has none. */
     public static @Nullable VolumeGeneration of(Volume volume) throws IOException {
         if (!appliesTo(volume)) {

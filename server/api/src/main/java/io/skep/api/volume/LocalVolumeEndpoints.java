@@ -39,7 +39,7 @@ public final class LocalVolumeEndpoints {
         LocalVolumes.Builder found = LocalVolumes.newBuilder();
         if (engine != null) {
             for (Volume volume : engine.volumes().all()) {
-                if (names.isEmpty() || names.contains(volume.getName())) {
+                if ((names.isEmpty() || names.contains(volume.getName())) && !VolumeGeneration.hasLostData(volume)) {
                     found.addVolumes(describe(engine.volumes(), volume, call.flag("size")));
                 }
             }

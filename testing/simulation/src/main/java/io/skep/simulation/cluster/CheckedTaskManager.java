@@ -6,6 +6,7 @@ import io.skep.agent.exec.NodeAddresses;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskExecutor;
 import io.skep.agent.exec.TaskLogSink;
+import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.task.StatusReporter;
 import io.skep.agent.task.TaskManager;
 import io.skep.agent.task.TaskStore;
@@ -103,6 +104,11 @@ final class CheckedTaskManager implements InspectableTaskRunner {
     @Override
     public void setDependencies(List<Secret> secrets, List<Config> configs) {
         manager.setDependencies(secrets, configs);
+    }
+
+    @Override
+    public VolumeOperator volumeOperator() {
+        return new SimulatedVolumeOperator(world, process, random);
     }
 
     @Override

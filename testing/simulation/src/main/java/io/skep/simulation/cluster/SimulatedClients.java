@@ -11,6 +11,7 @@ import io.skep.simulation.workload.AccessWorkload;
 import io.skep.simulation.workload.Action;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.simulation.workload.SpecVariations;
+import io.skep.simulation.workload.VolumeWorkload;
 import io.skep.simulation.workload.WorkloadMix;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -151,6 +152,9 @@ final class SimulatedClients {
             return;
         }
         variations.vary(command, manager.store.state(), random);
+        if (world.plan().hasVolumes()) {
+            VolumeWorkload.vary(command, manager.store.state(), world.volumes(), random);
+        }
         // A separate random source, so that identities do not change the rest of the run.
         Random people = new Random(~action.seed());
         if (haveNames && action.kind() != Action.Kind.CHANGE_RULES && people.nextInt(4) > 0) {
@@ -475,6 +479,8 @@ final class SimulatedClients {
                                 .setNodeId(task.getNodeId())
                                 .setRequest(DetachNetworkRequest.newBuilder().setAttachmentId(task.getId())));
             }
+            case PIN_VOLUMES, RELEASE_VOLUME, ADOPT_VOLUME, MOVE_VOLUME ->
+                VolumeWorkload.command(kind, state, world.volumes(), random);
             case CHANGE_RULES ->
                 command.setUpdateAccess(AccessWorkload.change(CallerPermissions.access(state), random));
             case CHANGE_CLUSTER -> {

@@ -9,6 +9,7 @@ import io.skep.simulation.environment.InvariantViolation;
 import io.skep.simulation.environment.LogCapture;
 import io.skep.simulation.environment.SimulatedHost;
 import io.skep.simulation.environment.SimulatedNetwork;
+import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.simulation.environment.VirtualTime;
@@ -83,6 +84,7 @@ public final class SimulatedCluster {
     private final Plan plan;
     private final VirtualTime time = new VirtualTime();
     private final ViolationRecorder verdict = new ViolationRecorder();
+    private final SimulatedVolumes volumes = new SimulatedVolumes();
     private final Trace trace;
     private final SimulatedNetwork network;
     private final SimulatedQuorum quorum;
@@ -104,7 +106,7 @@ public final class SimulatedCluster {
         this.trace = new Trace(time, out);
         this.network = new SimulatedNetwork(time, random("network"));
         this.quorum = new SimulatedQuorum(time, network, random("quorum"), trace, verdict);
-        this.invariants = new Invariants(verdict, trace, time, quorum::termOf);
+        this.invariants = new Invariants(verdict, trace, time, quorum::termOf, volumes);
         this.gossip = plan.gossips() ? new GossipSimulation(this, random("gossip")) : null;
     }
 
@@ -152,6 +154,10 @@ public final class SimulatedCluster {
 
     SimulatedQuorum quorum() {
         return quorum;
+    }
+
+    SimulatedVolumes volumes() {
+        return volumes;
     }
 
     Invariants invariants() {

@@ -3,15 +3,19 @@ package io.skep.simulation.cluster;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.TaskOperation;
+import io.skep.agent.exec.VolumeClaims;
 import io.skep.simulation.cluster.SimulatedEngine.Container;
 import io.skep.simulation.environment.SimulatedProcess;
+import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.invariants.Invariants;
 import io.skep.simulation.invariants.TaskPredicates;
+import io.skep.simulation.invariants.VolumePredicates;
 import io.skep.simulation.workload.SimulatedImages;
 import io.skep.simulation.workload.WorkloadMix;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
+import io.skep.wire.VolumeClaim;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.Random;
@@ -172,7 +176,8 @@ final class SimulatedController implements TaskController {
         return begin(work -> work.laterUnless(() -> engine.is(task, SimulatedImages.HANGING), 300, () -> {
             if (engine.is(task, SimulatedImages.REFUSED) && random.nextBoolean()) {
                 work.fail(TaskFailure.fatal("no such image"));
-            } else {
+            } else if (acceptsVolumes(work)) {
+                VolumePredicates.mounted(task).forEach(name -> world.volumes().open(task.getNodeId(), name));
                 engine.create(task);
                 work.succeed();
             }
@@ -192,8 +197,31 @@ final class SimulatedController implements TaskController {
         return begin(work -> start(work, Objects.requireNonNull(container)));
     }
 
+    /** Checks the node's copies of the task's pinned volumes, and fails the operation if one is missing or stale. */
+    private boolean acceptsVolumes(Work work) {
+        try {
+            for (VolumeClaim claim : VolumeClaims.pinned(task)) {
+                SimulatedVolumes.Copy copy = world.volumes().find(task.getNodeId(), claim.getName());
+                VolumeClaims.require(
+                        claim, copy != null, copy != null && copy.uid.equals(claim.getUid()) ? copy.generation : 0);
+            }
+            return true;
+        } catch (TaskFailure e) {
+            work.fail(e);
+            return false;
+        }
+    }
+
     private void start(Work work, Container container) {
         if (!container.started) {
+            if (!acceptsVolumes(work)) {
+                return;
+            }
+            for (VolumeClaim claim : VolumeClaims.pinned(task)) {
+                SimulatedVolumes.Copy copy = world.volumes().open(task.getNodeId(), claim.getName());
+                copy.uid = claim.getUid();
+                copy.generation = claim.getGeneration();
+            }
             container.start();
         }
         work.later(200, () -> {

@@ -24,6 +24,7 @@ import io.skep.simulation.environment.SimulatedProcess;
 import io.skep.simulation.environment.SimulatedServer;
 import io.skep.simulation.invariants.CheckedStateMachine;
 import io.skep.simulation.workload.SpecGenerator;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Store;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.EngineDescription;
@@ -413,6 +414,7 @@ final class SimulatedNode {
     NodeDescription description() {
         return NodeDescription.newBuilder()
                 .setHostname(name())
+                .setFeatureLevel(FeatureLevel.CURRENT)
                 .setPlatform(Platform.newBuilder().setOs("linux").setArchitecture(architecture))
                 .setResources(Resources.newBuilder().setNanoCpus(4_000_000_000L).setMemoryBytes(8L << 30))
                 .setEngine(EngineDescription.newBuilder()

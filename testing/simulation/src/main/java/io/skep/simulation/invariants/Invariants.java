@@ -3,6 +3,7 @@ package io.skep.simulation.invariants;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.simulation.environment.VirtualTime;
@@ -24,9 +25,11 @@ import io.skep.wire.PortConfig;
 import io.skep.wire.ResourceReference;
 import io.skep.wire.SecretReference;
 import io.skep.wire.Service;
+import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateConfig.UpdateOrder;
+import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -88,10 +91,17 @@ public final class Invariants {
     private final SpreadRules spread;
     private final FailingNodeRules failingNodes;
     private final KeyRules keys;
+    private final VolumeRules volumes;
     private final LongUnaryOperator termOfEntry;
     private int commits;
 
-    public Invariants(ViolationRecorder verdict, Trace trace, VirtualTime time, LongUnaryOperator termOfEntry) {
+    public Invariants(
+            ViolationRecorder verdict,
+            Trace trace,
+            VirtualTime time,
+            LongUnaryOperator termOfEntry,
+            SimulatedVolumes copies) {
+        this.volumes = new VolumeRules(verdict, copies);
         this.termOfEntry = termOfEntry;
         this.requests = new RequestRules(verdict);
         this.updates = new UpdateRules(verdict);
@@ -177,7 +187,7 @@ public final class Invariants {
         CommittedChange change =
                 CommittedChange.of(commit, TaskPredicates.instant(logged.getAt()), termOfEntry.applyAsLong(index));
         callers.committed(logged, commit);
-        requests.committed(logged, change);
+        volumes.committed(change, requests.committed(logged, change));
         checkEvents(commit);
         allocations.check(change);
         keys.check(change);
@@ -560,7 +570,8 @@ public final class Invariants {
                     PLACEMENT, "task " + task.getId() + " was placed on unknown node " + task.getNodeId());
         }
         if (node.getStatus().getState() != NodeStatus.State.READY
-                || node.getSpec().getAvailability() != Availability.ACTIVE) {
+                || (node.getSpec().getAvailability() != Availability.ACTIVE
+                        && !VolumePredicates.awaitsMove(state, task))) {
             throw verdict.violation(
                     PLACEMENT,
                     "task " + task.getId() + " was placed on " + node.getId() + ", which is "
@@ -753,6 +764,7 @@ public final class Invariants {
     public void onContainerStart(String nodeId, Task task) {
         trace.log("starts", nodeId, () -> describe(task));
         running.put(task.getId(), new Running(task, nodeId));
+        volumes.onContainerStart(task);
         networks.starts(task, abandoned);
         if (state.services().get(task.getServiceId()) == null || abandoned.contains(task.getId())) {
             return;
@@ -785,11 +797,17 @@ public final class Invariants {
     }
 
     public void onContainerExit(String nodeId, String taskId) {
+        volumes.onContainerExit(taskId);
         Running ended = running.remove(taskId);
         if (ended != null) {
             networks.ends(ended.task());
         }
         trace.log("ends", nodeId, () -> "task " + shortened(taskId));
+    }
+
+    /** Returns whether a container on a node has a volume mounted. */
+    public boolean isMounted(String nodeId, String volume) {
+        return volumes.isMounted(nodeId, volume);
     }
 
     /** Returns the ids of the tasks whose containers run on a node. */
@@ -838,6 +856,17 @@ public final class Invariants {
                             + (node.getRole() == node.getSpec().getDesiredRole()
                                     ? ""
                                     : " to be " + node.getSpec().getDesiredRole());
+                case VolumeRecord volume ->
+                    "volume " + volume.getName() + " on " + volume.getNodeId() + " generation " + volume.getGeneration()
+                            + " " + volume.getData() + (volume.getAmbiguous() ? " ambiguous" : "")
+                            + (volume.hasHold() ? " held" : "") + " stale "
+                            + volume.getStaleCopiesList().stream()
+                                    .map(StaleCopy::getNodeId)
+                                    .toList()
+                            + (volume.hasMove()
+                                    ? " move to " + volume.getMove().getTargetId() + " "
+                                            + volume.getMove().getPhase()
+                                    : "");
                 default -> event.kind() + " " + shortened(event.id());
             };
             text.append(event.before() == null ? "+ " : event.after() == null ? "- " : "")

@@ -69,7 +69,8 @@ public final class PendingTaskCheck {
     static boolean canRun(ClusterState state, Node node, Task task) {
         if (node.getStatus().getState() != NodeStatus.State.READY
                 || node.getSpec().getAvailability() != Availability.ACTIVE
-                || !TaskPredicates.fits(node, task.getSpec().getPlacement())) {
+                || !TaskPredicates.fits(node, task.getSpec().getPlacement())
+                || !VolumePredicates.allow(state, node.getId(), task)) {
             return false;
         }
         Resources asked = task.getSpec().getResources().getReservations();

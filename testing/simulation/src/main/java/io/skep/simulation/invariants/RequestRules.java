@@ -73,7 +73,8 @@ public final class RequestRules {
         return byId.containsKey(requestId);
     }
 
-    void committed(LogEntry entry, CommittedChange change) {
+    /** Checks an entry, and returns the clients' commands that it executed. */
+    List<Command> committed(LogEntry entry, CommittedChange change) {
         Map<String, List<Command>> byObject = new LinkedHashMap<>();
         for (LogTransaction transaction : entry.getTransactionsList()) {
             for (RequestOutcome outcome : transaction.getOutcomesList()) {
@@ -93,6 +94,7 @@ public final class RequestRules {
                 throw verdict.violation(EFFECT, TaskPredicates.name(service) + " changed without a committed command");
             }
         });
+        return byObject.values().stream().flatMap(List::stream).toList();
     }
 
     private void note(RequestOutcome outcome, long version) {

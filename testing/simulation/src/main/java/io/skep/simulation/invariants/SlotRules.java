@@ -111,7 +111,7 @@ public final class SlotRules {
     private void checkStop(CommittedChange change, Service service, Task before, Task task) {
         boolean ended =
                 TaskPredicates.isTerminal(task) && before.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE;
-        if (ended || change.lostNode(task)) {
+        if (ended || change.lostNode(task) || VolumePredicates.evict(change, task)) {
             return;
         }
         List<Task> others = TaskPredicates.inSlot(change.after(), service, task).stream()
@@ -140,6 +140,7 @@ public final class SlotRules {
                             .anyMatch(other -> TaskPredicates.isLive(
                                     change.before().tasks().get(other.getId())));
             if (service.getSpec().getUpdate().getOrder() == UpdateOrder.START_FIRST
+                    && !VolumePredicates.stopsFirst(change.after(), task)
                     && TaskPredicates.is(task, TaskState.RUNNING)
                     && others.stream().noneMatch(other -> TaskPredicates.is(other, TaskState.RUNNING))) {
                 throw verdict.violation(STOPS, Invariants.describe(task) + " is stopped before its replacement runs");

@@ -54,7 +54,7 @@ final class SpreadRules {
                 || task.getNodeId().isEmpty()) {
             return;
         }
-        if (TaskPredicates.lostNode(state, task)) {
+        if (TaskPredicates.lostNode(state, task) && !VolumePredicates.awaitsMove(state, task)) {
             throw verdict.violation(RULE, Invariants.describe(task) + " stays on a node that is gone, down or drained");
         }
         Node node = Objects.requireNonNull(state.nodes().get(task.getNodeId()));

@@ -118,7 +118,10 @@ final class UpdateRules {
         return asked.isZero() ? MONITOR_DEFAULT : asked;
     }
 
-    /** Tells the work of the updater from restarts, which follow when a task of the slot ends or loses its node. */
+    /**
+     * Tells the work of the updater from restarts, which follow when a task of the slot ends or loses its node or
+     * volume.
+     */
     private static boolean replacesLiveTask(CommittedChange change, Service service, Task made) {
         if (!TaskPredicates.isLive(made) || !made.getSpecVersion().equals(service.getSpecVersion())) {
             return false;
@@ -132,7 +135,8 @@ final class UpdateRules {
                     return now != null
                             && !TaskPredicates.isTerminal(now)
                             && now.getDesiredState() != TaskState.REMOVE
-                            && !change.lostNode(now);
+                            && !change.lostNode(now)
+                            && !VolumePredicates.evict(change, now);
                 });
     }
 

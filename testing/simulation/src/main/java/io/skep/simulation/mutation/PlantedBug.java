@@ -60,6 +60,18 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "if (isTerminal(task) ||",
                     "if (!task.getId().isEmpty() ||"),
             new PlantedBug(
+                    "a writer is scheduled before the previous one has stopped",
+                    "single writer",
+                    "control/VolumePlacement",
+                    "if (isOutgoingWriter(volume, other, nodeId)) {",
+                    "if (nodeId.isEmpty()) {"),
+            new PlantedBug(
+                    "a move makes its final copy while the task still runs",
+                    "current data",
+                    "control/VolumeMover",
+                    "&& haveStopped(cluster, state)",
+                    ""),
+            new PlantedBug(
                     "reserved memory is not counted",
                     "placement",
                     "control/NodeLoad",

@@ -65,7 +65,12 @@ public record Action(long atNanos, Kind kind, long seed) {
         /**
          * Isolates a node that runs a job task until it is marked down, so that the task completes late. Supplementary.
          */
-        ISOLATE_JOB(0, true);
+        ISOLATE_JOB(0, true),
+        /** Sets the volume policy to pinned. This kind and the following ones come with the runs that have volumes. */
+        PIN_VOLUMES(0),
+        RELEASE_VOLUME(0),
+        ADOPT_VOLUME(0),
+        MOVE_VOLUME(0);
 
         private final int weight;
         private final boolean fault;

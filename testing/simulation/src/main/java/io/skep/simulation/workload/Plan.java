@@ -34,6 +34,8 @@ public record Plan(
     private static final int GOSSIP_ONE_IN = 4;
     private static final int CALLERS_ONE_IN = 4;
     private static final int CALLERS_AT = 2;
+    private static final int VOLUMES_ONE_IN = 4;
+    private static final int VOLUMES_AT = 1;
     private static final int ROTATION_ONE_IN = 5;
     private static final long JOB_RUNNING_NANOS = 500_000_000;
     private static final long OPENING_STEP_NANOS = 50_000_000;
@@ -76,6 +78,9 @@ public record Plan(
         if (Math.floorMod(seed, CALLERS_ONE_IN) == CALLERS_AT) {
             addRules(deeds, seed, length);
         }
+        if (Math.floorMod(seed, VOLUMES_ONE_IN) == VOLUMES_AT) {
+            addVolumes(deeds, seed, length);
+        }
         addSupplementaryFaults(deeds, mix, seed, length);
         deeds.sort((a, b) -> Long.compare(a.atNanos(), b.atNanos()));
         return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, true, deeds);
@@ -89,6 +94,22 @@ public record Plan(
             long at = BEGIN_NANOS + (long) (random.nextDouble() * length);
             deeds.add(new Action(at, Action.Kind.CHANGE_RULES, random.nextLong()));
         }
+    }
+
+    /** Adds the actions on volumes. One run in three pins them late, when tasks have left copies on several nodes. */
+    private static void addVolumes(List<Action> actions, long seed, long length) {
+        Random random = new Random(seed * 0x9E3779B97F4A7C15L + 3);
+        long pinnedAt = random.nextInt(3) == 0 ? BEGIN_NANOS + random.nextLong(length / 2) : BEGIN_NANOS - 1;
+        actions.add(new Action(pinnedAt, Action.Kind.PIN_VOLUMES, random.nextLong()));
+        for (int left = 15 + random.nextInt(25); left > 0; left--) {
+            Action.Kind kind = SpecGenerator.pickOne(VolumeWorkload.ACTIONS, random);
+            actions.add(new Action(BEGIN_NANOS + random.nextLong(length), kind, random.nextLong()));
+        }
+    }
+
+    /** Returns whether services have named volumes in this run. */
+    public boolean hasVolumes() {
+        return actions.stream().anyMatch(action -> action.kind() == Action.Kind.PIN_VOLUMES);
     }
 
     private static void addSupplementaryFaults(List<Action> deeds, WorkloadMix mix, long seed, long length) {

@@ -1,0 +1,167 @@
+package io.skep.simulation.cluster;
+
+import io.skep.agent.exec.VolumeOperator;
+import io.skep.simulation.environment.SimulatedProcess;
+import io.skep.simulation.environment.SimulatedVolumes;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeProgress;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReport;
+import io.skep.wire.VolumeReport.State;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
+
+/**
+ * Carries out a node's volume operations on {@link SimulatedVolumes}. A source sends its last pass when the leader says
+ * so, whatever still runs, so that a wrong order of steps shows as lost data.
+ */
+final class SimulatedVolumeOperator implements VolumeOperator {
+    private static final int STEP_MILLIS_MAX = 800;
+    private static final int FAILURE_ONE_IN = 12;
+
+    private final SimulatedCluster world;
+    private final SimulatedVolumes volumes;
+    private final SimulatedProcess process;
+    private final Random random;
+
+    SimulatedVolumeOperator(SimulatedCluster world, SimulatedProcess process, Random random) {
+        this.world = world;
+        this.volumes = world.volumes();
+        this.process = process;
+        this.random = random;
+    }
+
+    @Override
+    public Execution start(VolumeOperation operation, Context context) {
+        Run run = new Run(operation, context);
+        run.later(
+                switch (operation.getKindCase()) {
+                    case SEND -> run::catchUp;
+                    case RECEIVE -> run::receive;
+                    case DELETE_COPY -> run::delete;
+                    default ->
+                        throw new IllegalArgumentException(
+                                "operation " + operation.getKindCase() + " is not simulated");
+                });
+        return run;
+    }
+
+    private final class Run implements Execution {
+        private final Context context;
+        private VolumeOperation operation;
+        private boolean cancelled;
+
+        Run(VolumeOperation operation, Context context) {
+            this.operation = operation;
+            this.context = context;
+        }
+
+        @Override
+        public void cancel() {
+            cancelled = true;
+        }
+
+        @Override
+        public void update(VolumeOperation next) {
+            operation = next;
+        }
+
+        void later(Runnable step) {
+            world.time()
+                    .afterNanos(
+                            1_000_000L * (1 + random.nextInt(STEP_MILLIS_MAX)),
+                            () -> process.run(() -> {
+                                if (!cancelled) {
+                                    step.run();
+                                }
+                            }));
+        }
+
+        private void report(State state) {
+            var _ = context.report(VolumeReport.newBuilder()
+                    .setState(state)
+                    .setProgress(VolumeProgress.newBuilder().setPass(1))
+                    .build());
+        }
+
+        private void fail(String error, boolean retryable) {
+            var _ = context.report(VolumeReport.newBuilder()
+                    .setState(State.FAILED)
+                    .setError(error)
+                    .setRetryable(retryable)
+                    .build());
+        }
+
+        /** The part of the ID that both ends of one attempt share. */
+        private String attempt() {
+            return operation.getId().substring(0, operation.getId().lastIndexOf('/'));
+        }
+
+        void catchUp() {
+            report(State.READY);
+            later(this::send);
+        }
+
+        private void send() {
+            if (!world.faultsEnded() && random.nextInt(FAILURE_ONE_IN) == 0) {
+                fail("the connection was lost", true);
+            } else if (!operation.getSend().getLast()) {
+                later(this::send);
+            } else {
+                sendLastPass();
+            }
+        }
+
+        private void sendLastPass() {
+            Map<String, Long> data = new HashMap<>();
+            for (VolumeClaim claim : operation.getVolumesList()) {
+                SimulatedVolumes.Copy copy = volumes.find(operation.getNodeId(), claim.getName());
+                if (copy == null && claim.getData() != VolumeRecord.Data.NEW) {
+                    fail("volume " + claim.getName() + " is missing", false);
+                    return;
+                }
+                data.put(claim.getName(), copy == null ? 0 : copy.lastWrite);
+            }
+            volumes.transfers.putIfAbsent(attempt(), data);
+        }
+
+        void receive() {
+            if (operation.getReceive().getRelayId().isEmpty()) {
+                return;
+            }
+            for (VolumeClaim claim : operation.getVolumesList()) {
+                if (volumes.find(operation.getNodeId(), claim.getName()) != null
+                        && !operation.getReceive().getReplaceList().contains(claim.getName())) {
+                    fail("volume " + claim.getName() + " exists", false);
+                    return;
+                }
+            }
+            Map<String, Long> data = volumes.transfers.get(attempt());
+            if (data == null) {
+                later(this::receive);
+            } else if (isMounted()) {
+                fail("the volume is in use", true);
+            } else {
+                data.forEach((name, lastWrite) -> volumes.install(operation.getNodeId(), name, lastWrite));
+                later(() -> report(State.SUCCEEDED));
+            }
+        }
+
+        void delete() {
+            if (isMounted()) {
+                fail("the volume is in use", false);
+            } else {
+                volumes.delete(operation.getNodeId(), operation.getVolumes(0).getName());
+                later(() -> report(State.SUCCEEDED));
+            }
+        }
+
+        /** The engine neither replaces nor deletes a volume that a running container has mounted. */
+        private boolean isMounted() {
+            return operation.getVolumesList().stream()
+                    .anyMatch(claim -> world.invariants().isMounted(operation.getNodeId(), claim.getName()));
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.skep.simulation.invariants;
+
+import io.skep.simulation.environment.SimulatedVolumes;
+import io.skep.simulation.environment.ViolationRecorder;
+import io.skep.store.ClusterState;
+import io.skep.wire.Command;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Checks on the containers that a pinned volume has one writer, and that every task starts on its latest data.
+ *
+ * <p>A container writes to its volumes when it starts and just before it exits, and each write counts as acknowledged.
+ * Only an operator's command excuses a task from seeing one: the tasks that it stops are given up, and so are their
+ * writes, whenever they make them.
+ */
+final class VolumeRules {
+    private static final String WRITERS = "single writer";
+    private static final String DATA = "current data";
+
+    /** What is known about a volume since it was pinned. */
+    private static final class History {
+        /** The last acknowledged write, or 0 if a task may start on any data. */
+        long acknowledged;
+
+        final Set<String> givenUp = new HashSet<>();
+
+        /** The tasks that were scheduled before the volume was pinned, which may overlap in their slot. */
+        final Set<String> earlier = new HashSet<>();
+    }
+
+    private final ViolationRecorder verdict;
+    private final SimulatedVolumes volumes;
+    private final Map<String, History> histories = new HashMap<>();
+    private final Map<String, Task> running = new LinkedHashMap<>();
+
+    /** All tasks with volumes that were ever assigned; a node may start one that the state no longer has. */
+    private final Map<String, Task> assigned = new HashMap<>();
+
+    VolumeRules(ViolationRecorder verdict, SimulatedVolumes volumes) {
+        this.verdict = verdict;
+        this.volumes = volumes;
+    }
+
+    /** Observes an entry and the operators' commands in it. */
+    void committed(CommittedChange change, Collection<Command> commands) {
+        ClusterState state = change.after();
+        change.tasks().values().stream()
+                .flatMap(List::stream)
+                .map(CommittedChange.OfTask::task)
+                .forEach(task -> {
+                    if (task.getSpec().getContainer().getMountsCount() > 0
+                            && task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE) {
+                        assigned.put(task.getId(), task);
+                    }
+                });
+        histories.keySet().removeIf(name -> !VolumePredicates.isPinned(state, name));
+        state.volumes().values().forEach(volume -> {
+            String name = volume.getName();
+            if (VolumePredicates.isPinned(state, name) && !histories.containsKey(name)) {
+                History history = new History();
+                history.earlier.addAll(assigned.keySet());
+                histories.put(name, history);
+                giveUp(state, name);
+            }
+        });
+        for (Command command : commands) {
+            if (command.getUpdateVolume().hasRelease()
+                    || command.getUpdateVolume().hasAdopt()) {
+                giveUp(state, command.getUpdateVolume().getName());
+            }
+        }
+    }
+
+    private void giveUp(ClusterState state, String name) {
+        History history = histories.get(name);
+        if (history != null) {
+            history.acknowledged = 0;
+            assigned.keySet().stream()
+                    .filter(id -> !TaskPredicates.isLive(state.tasks().get(id)))
+                    .forEach(history.givenUp::add);
+        }
+    }
+
+    void onContainerStart(Task task) {
+        for (String name : VolumePredicates.mounted(task)) {
+            long found = volumes.open(task.getNodeId(), name).lastWrite;
+            History history = histories.get(name);
+            if (history == null || history.givenUp.contains(task.getId())) {
+                continue;
+            }
+            if (VolumePredicates.writes(task, name)) {
+                running.values().forEach(other -> checkWriters(name, history, task, other));
+            }
+            if (!volumes.contains(found, history.acknowledged)) {
+                throw verdict.violation(
+                        DATA,
+                        Invariants.describe(task) + " starts on a copy of volume " + name + " that ends with write "
+                                + found + " and lacks the acknowledged write " + history.acknowledged);
+            }
+        }
+        running.put(task.getId(), task);
+        write(task);
+    }
+
+    private void checkWriters(String name, History history, Task task, Task other) {
+        boolean conflict = other.getNodeId().equals(task.getNodeId())
+                ? other.getServiceId().equals(task.getServiceId())
+                        && other.getSlot() == task.getSlot()
+                        && !history.earlier.contains(other.getId())
+                        && !history.earlier.contains(task.getId())
+                : !history.givenUp.contains(other.getId());
+        if (conflict && VolumePredicates.writes(other, name)) {
+            throw verdict.violation(
+                    WRITERS,
+                    Invariants.describe(task) + " starts while " + Invariants.describe(other) + " writes to volume "
+                            + name);
+        }
+    }
+
+    void onContainerExit(String taskId) {
+        Task task = running.remove(taskId);
+        if (task != null) {
+            write(task);
+        }
+    }
+
+    private void write(Task task) {
+        for (String name : VolumePredicates.mounted(task)) {
+            if (VolumePredicates.writes(task, name)) {
+                long write = volumes.write(task.getNodeId(), name);
+                History history = histories.get(name);
+                if (history != null && !history.givenUp.contains(task.getId())) {
+                    history.acknowledged = write;
+                }
+            }
+        }
+    }
+
+    /** Returns whether a container on a node has a volume mounted. */
+    boolean isMounted(String nodeId, String name) {
+        return running.values().stream()
+                .anyMatch(task -> task.getNodeId().equals(nodeId)
+                        && VolumePredicates.mounted(task).contains(name));
+    }
+}

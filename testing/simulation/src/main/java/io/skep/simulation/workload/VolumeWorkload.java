@@ -1,0 +1,121 @@
+package io.skep.simulation.workload;
+
+import io.skep.control.volume.NamedMount;
+import io.skep.simulation.environment.SimulatedVolumes;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.Command;
+import io.skep.wire.Mount;
+import io.skep.wire.MoveVolume;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeSettings.Policy;
+import io.skep.wire.VolumeSurvey;
+import java.util.List;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/** Generates services with named volumes, and the commands of an operator who manages them. */
+public final class VolumeWorkload {
+    /** The actions of a run with volumes; those that are listed more often are more likely. */
+    static final List<Action.Kind> ACTIONS = List.of(
+            Action.Kind.CREATE_SERVICE,
+            Action.Kind.UPDATE_SERVICE,
+            Action.Kind.UPDATE_SERVICE,
+            Action.Kind.SET_AVAILABILITY,
+            Action.Kind.ISOLATE,
+            Action.Kind.MOVE_VOLUME,
+            Action.Kind.MOVE_VOLUME,
+            Action.Kind.MOVE_VOLUME,
+            Action.Kind.RELEASE_VOLUME,
+            Action.Kind.ADOPT_VOLUME);
+
+    /** Few enough that services share volumes, and that a new service finds those of a removed one. */
+    private static final int NAMES = 4;
+
+    private VolumeWorkload() {}
+
+    /** Gives most new services volumes, and attaches the survey that the API would. */
+    public static void vary(Command.Builder command, ClusterState state, SimulatedVolumes volumes, Random random) {
+        if (command.hasCreateService() && random.nextInt(4) > 0) {
+            ServiceSpec.Builder spec = command.getCreateServiceBuilder().getSpecBuilder();
+            for (int i = random.nextInt(5) == 0 ? 2 : 1; i > 0; i--) {
+                addMount(spec, "/data" + i, random);
+            }
+        }
+        if (command.hasCreateService()
+                || command.hasUpdateService()
+                || command.getUpdateVolume().hasPolicy()) {
+            command.setVolumeSurvey(survey(state, volumes));
+        }
+    }
+
+    private static void addMount(ServiceSpec.Builder spec, String target, Random random) {
+        boolean perSlot = spec.hasReplicated() && random.nextInt(3) == 0;
+        Mount.Builder mount = Mount.newBuilder()
+                .setType(Mount.Type.VOLUME)
+                .setSource("v" + random.nextInt(NAMES) + (perSlot ? "-{{.Task.Slot}}" : ""))
+                .setTarget(target)
+                .setReadonly(random.nextInt(8) == 0);
+        if (random.nextInt(4) == 0) {
+            mount.getVolumeOptionsBuilder().putLabels(NamedMount.LABEL, NamedMount.PINNED);
+        }
+        if (spec.hasReplicated() && !perSlot && random.nextInt(4) > 0) {
+            spec.getReplicatedBuilder().setReplicas(1);
+        }
+        spec.getTaskBuilder().getContainerBuilder().addMounts(mount);
+    }
+
+    private static VolumeSurvey.Builder survey(ClusterState state, SimulatedVolumes volumes) {
+        VolumeSurvey.Builder survey = VolumeSurvey.newBuilder();
+        for (Node node : SpecGenerator.sorted(state, Kind.NODE)) {
+            if (node.getStatus().getState() == NodeStatus.State.READY) {
+                survey.addNodeIds(node.getId());
+                volumes.names().stream()
+                        .filter(name -> state.volumes().get(name) == null && volumes.find(node.getId(), name) != null)
+                        .forEach(name -> survey.addCopies(
+                                VolumeSurvey.Copy.newBuilder().setName(name).setNodeId(node.getId())));
+            }
+        }
+        return survey;
+    }
+
+    /** Returns the command of an action on volumes, or null if there is nothing to act on. */
+    public static Command.@Nullable Builder command(
+            Action.Kind kind, ClusterState state, SimulatedVolumes volumes, Random random) {
+        Command.Builder command = Command.newBuilder();
+        if (kind == Action.Kind.PIN_VOLUMES) {
+            return command.setUpdateVolume(UpdateVolume.newBuilder().setPolicy(Policy.PINNED));
+        }
+        VolumeRecord volume = SpecGenerator.pick(SpecGenerator.sorted(state, Kind.VOLUME), random);
+        Node node = SpecGenerator.pick(SpecGenerator.sorted(state, Kind.NODE), random);
+        if (volume == null || node == null) {
+            return null;
+        }
+        UpdateVolume.Builder change = UpdateVolume.newBuilder().setName(volume.getName());
+        return switch (kind) {
+            case RELEASE_VOLUME ->
+                command.setUpdateVolume(change.setRelease(UpdateVolume.Release.getDefaultInstance()));
+            case ADOPT_VOLUME -> {
+                String holder = SpecGenerator.pick(volumes.holders(volume.getName()), random);
+                yield holder == null
+                        ? null
+                        : command.setUpdateVolume(
+                                change.setAdopt(UpdateVolume.Adopt.newBuilder().setNodeId(holder)));
+            }
+            case MOVE_VOLUME -> command.setMoveVolume(move(volume, node, random));
+            default -> throw new IllegalArgumentException(kind + " is not an operation on volumes");
+        };
+    }
+
+    private static MoveVolume.Builder move(VolumeRecord volume, Node target, Random random) {
+        MoveVolume.Builder move = MoveVolume.newBuilder().setName(volume.getName());
+        if (random.nextBoolean()) {
+            move.setRetention(SpecGenerator.seconds(random.nextInt(10)));
+        }
+        return volume.hasMove() && random.nextInt(6) == 0 ? move.setCancel(true) : move.setTargetId(target.getId());
+    }
+}

@@ -15,6 +15,10 @@
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>agent</artifactId>
     </dependency>
     <dependency>

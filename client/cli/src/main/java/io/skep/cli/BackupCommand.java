@@ -7,6 +7,7 @@ import io.skep.cli.engine.JsonFields;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,8 @@ import picocli.CommandLine.Spec;
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
 final class BackupCommand implements Runnable {
+    static final String PATH = "/skep/backup";
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -33,12 +36,19 @@ final class BackupCommand implements Runnable {
         return new CommandLine(new BackupCommand())
                 .addSubcommand(new BackupCreateCommand(terminal))
                 .addSubcommand(new Verify(terminal))
-                .addSubcommand(new ListBackups(terminal));
+                .addSubcommand(new ListBackups(terminal))
+                .addSubcommand(new BackupConfigureCommand(terminal))
+                .addSubcommand(new BackupRunCommand(terminal))
+                .addSubcommand(new BackupStatusCommand(terminal));
     }
 
     @Override
     public void run() {
         spec.commandLine().usage(spec.commandLine().getOut());
+    }
+
+    static String describeSnapshot(Map<?, ?> snapshot) {
+        return "snapshot " + JsonFields.text(snapshot, "Snapshot") + " of " + JsonFields.text(snapshot, "Time");
     }
 
     private static StateBackup read(Path file, BackupKeyOptions keys, CommandContext terminal) throws IOException {
@@ -108,10 +118,20 @@ final class BackupCommand implements Runnable {
         }
 
         private void listBackups() throws IOException {
-            Map<?, ?> local = engine.get("/skep/backup/files");
+            Map<?, ?> local = engine.get(PATH + "/files");
             terminal.out().println("TIME                  FILE ON THIS MANAGER");
             for (Map<?, ?> each : JsonFields.objects(local, "Files")) {
                 terminal.out().println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Path"));
+            }
+            List<Map<?, ?>> snapshots = JsonFields.objects(engine.get(PATH + "/snapshots"), "Snapshots");
+            if (!snapshots.isEmpty()) {
+                terminal.out().println();
+                terminal.out().println("TIME                  SNAPSHOT  IN THE REPOSITORY");
+            }
+            for (Map<?, ?> each : snapshots.reversed()) {
+                terminal.out()
+                        .println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Snapshot") + "  "
+                                + JsonFields.text(each, "Tag").replaceFirst("=", " "));
             }
         }
     }

@@ -71,7 +71,7 @@ final class BackupCreateCommand implements Callable<Integer> {
         List<AgeRecipient> recipients = recipients();
         AgePrivateKey transportKey = AgePrivateKey.generate();
         byte[] content = new AgeFile(engine.download(
-                        "/skep/backup/state",
+                        BackupCommand.PATH + "/state",
                         Map.of("Recipients", List.of(transportKey.publicKey().text()))))
                 .decrypt(List.of(transportKey));
         if (content == null) {
@@ -82,7 +82,7 @@ final class BackupCreateCommand implements Callable<Integer> {
         terminal.out().println("Wrote " + file + ": " + backup.origin());
         terminal.out().println(BackupContents.counts(backup.state()));
         if (backup.header().getWithoutQuorum()) {
-            terminal.err().println("skep: warning: this manager has no quorum; another one may have a newer state");
+            terminal.err().println("WARNING: this manager has no quorum; another one may have a newer state");
         }
         return CommandLine.ExitCode.OK;
     }

@@ -40,6 +40,7 @@ final class RegistryCommand implements Runnable {
                 .addSubcommand(new Up(terminal))
                 .addSubcommand(new Down(terminal))
                 .addSubcommand(new ListImages(terminal))
+                .addSubcommand(new RegistryRestoreCommand(terminal))
                 .addSubcommand(new Remove(terminal));
     }
 

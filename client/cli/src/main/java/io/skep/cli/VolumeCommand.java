@@ -35,6 +35,7 @@ final class VolumeCommand implements Runnable {
                 .addSubcommand(new VolumeListCommand(terminal))
                 .addSubcommand(new VolumePolicyCommand(terminal))
                 .addSubcommand(new VolumeReleaseCommand(terminal))
+                .addSubcommand(new VolumeRestoreCommand(terminal))
                 .addSubcommand(new VolumeRemoveCommand(terminal));
     }
 

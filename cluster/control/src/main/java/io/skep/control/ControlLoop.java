@@ -24,6 +24,7 @@ import io.skep.control.scheduler.Scheduler;
 import io.skep.control.volume.StaleCopyReaper;
 import io.skep.control.volume.VolumeDrainer;
 import io.skep.control.volume.VolumeEnforcer;
+import io.skep.control.volume.VolumeJobSupervisor;
 import io.skep.control.volume.VolumeMover;
 import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
@@ -142,6 +143,7 @@ public final class ControlLoop {
                 new VolumeDrainer(state, ids, NodeFit::rejection),
                 new VolumeMover(state, NodeFit::rejection),
                 new StaleCopyReaper(state),
+                new VolumeJobSupervisor(state),
                 updater.failureMonitor(),
                 new ReplicatedOrchestrator(state, slots, restarts, updater),
                 new GlobalOrchestrator(state, slots, restarts, updater),

@@ -45,6 +45,13 @@ final class BlobFiles {
         }
     }
 
+    /** Returns the file of a blob, unless the content store has no local directory. */
+    Optional<Path> file(String digest) {
+        return directory()
+                .filter(_ -> digest.startsWith(SHA256))
+                .map(directory -> directory.resolve(digest.substring(SHA256.length())));
+    }
+
     /** Whether the file of a blob is absent, or at least not visible to this process. */
     boolean isMissing(String digest) {
         return digest.startsWith(SHA256)

@@ -22,6 +22,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.HashMap;
@@ -257,6 +260,22 @@ public final class ContentStore {
             abort(reference);
         }
         return e;
+    }
+
+    /** Makes a blob available as a file that must not be changed: a hard link if possible, and otherwise a copy. */
+    public void linkOrCopy(String digest, Path target) throws IOException {
+        Optional<Path> file = containerd.blobFiles().file(digest);
+        try {
+            if (file.isPresent()) {
+                Files.createLink(target, file.get());
+                return;
+            }
+        } catch (FileSystemException _) {
+            // containerd's directory is on another file system.
+        }
+        try (OutputStream out = Files.newOutputStream(target)) {
+            copy(digest, out);
+        }
     }
 
     /** Forgets an upload. */

@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -246,10 +248,14 @@ public final class RegistryStore {
 
     /** Returns a manifest; one that is not here yet comes from another node. */
     public byte[] manifest(String repository, String digest) throws IOException, InterruptedException {
+        return manifest(repository, digest, peers);
+    }
+
+    private byte[] manifest(String repository, String digest, Peers source) throws IOException, InterruptedException {
         if (size(repository, digest).isPresent()) {
             return contents.read(digest, ImageDocument.BYTES_MAX);
         }
-        try (InputStream in = open(repository, digest, 0)) {
+        try (InputStream in = source.open(new BlobRequest(repository, digest, 0))) {
             byte[] bytes = in.readNBytes(ImageDocument.BYTES_MAX + 1);
             if (!Digests.of(bytes).equals(digest)) {
                 throw new IOException("digest mismatch in manifest " + digest + " received from another node");
@@ -330,21 +336,43 @@ public final class RegistryStore {
      * @param sparse whether an index comes without its manifests
      */
     public void fetch(String repository, String digest, boolean sparse) throws IOException, InterruptedException {
+        fetch(repository, digest, sparse, peers);
+    }
+
+    /** Stores a manifest and its parts from any source, unless it is here. Digests are verified. */
+    public void fetch(String repository, String digest, boolean sparse, Peers source)
+            throws IOException, InterruptedException {
         if (manifests().containsKey(key(repository, digest)) && isComplete(repository, digest)) {
             return;
         }
-        byte[] bytes = manifest(repository, digest);
+        byte[] bytes = manifest(repository, digest, source);
         ArtifactManifest document = ArtifactManifest.parse("", bytes);
         if (!sparse) {
             for (ContentDescriptor manifest : document.manifests()) {
-                fetch(repository, manifest.digest(), false);
+                fetch(repository, manifest.digest(), false, source);
             }
         }
         fetchBlobs(
                 repository,
                 document,
-                (part, offset) -> new Repository.Download(open(repository, part, offset), offset));
+                (part, offset) ->
+                        new Repository.Download(source.open(new BlobRequest(repository, part, offset)), offset));
         var _ = putManifest(repository, document, bytes, sparse);
+    }
+
+    /** Writes a stored manifest and its blobs below the {@code blobs} directory of an OCI image layout. */
+    public void export(String digest, Path blobs) throws IOException {
+        List<String> digests = new ArrayList<>(List.of(digest));
+        ArtifactManifest.parse("", contents.read(digest, ImageDocument.BYTES_MAX))
+                .blobs()
+                .forEach(blob -> digests.add(blob.digest()));
+        for (String each : digests) {
+            Path file = blobs.resolve(each.replace(':', '/'));
+            if (!Files.exists(file)) {
+                Files.createDirectories(file.getParent());
+                contents.linkOrCopy(each, file);
+            }
+        }
     }
 
     /** Whether the blobs of a manifest are on disk; checked once for one that was stored before this process began. */

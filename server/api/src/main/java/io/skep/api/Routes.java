@@ -8,6 +8,7 @@ import io.skep.api.auth.EventVisibility;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.EngineInfo;
 import io.skep.api.backend.EngineProvider;
+import io.skep.api.backup.RepositoryEndpoints;
 import io.skep.api.backup.StateBackupEndpoints;
 import io.skep.api.distribution.RegistryAdminEndpoints;
 import io.skep.api.distribution.RegistryEndpoints;
@@ -40,6 +41,7 @@ import io.skep.api.system.UnsupportedEndpoints;
 import io.skep.api.system.WhyEndpoints;
 import io.skep.api.volume.ClusterVolumeEndpoints;
 import io.skep.api.volume.VolumeSurveyor;
+import io.skep.backup.restic.ResticDirectories;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.engine.Engine;
@@ -140,6 +142,9 @@ public final class Routes {
         new ConditionEndpoints(node).addTo(router);
         new SwarmEndpoints(clusterProvider, node).addTo(router);
         new StateBackupEndpoints(node).addTo(router);
+        new RepositoryEndpoints(
+                        node, engineProvider.engineOrNull(), ResticDirectories.of(engine.dataRoot(), engine.execRoot()))
+                .addTo(router);
         new NodeEndpoints(clusterProvider).addTo(router);
         new ServiceEndpoints(clusterProvider, surveyor).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);

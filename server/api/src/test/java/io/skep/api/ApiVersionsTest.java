@@ -232,7 +232,7 @@ class ApiVersionsTest {
     void olderClientsAreRejectedBelowTheConfiguredMinimum() throws Exception {
         Path folder = Files.createDirectory(served.folder.resolve("strict"));
         EngineInfo info =
-                new EngineInfo("ID", "host", "0.1.0", "", "", folder, List::of, () -> false, List::of, "1.44");
+                new EngineInfo("ID", "host", "0.1.0", "", "", folder, folder, List::of, () -> false, List::of, "1.44");
         try (ApiServer strict = new ApiServer(info, new FakeNode(), null)) {
             InetSocketAddress address = (InetSocketAddress) strict.listen(
                     new ListenAddress.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null));

@@ -5,6 +5,9 @@ import io.skep.api.ApiServer;
 import io.skep.api.NodeCallHandler;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.backend.EngineInfo;
+import io.skep.api.backup.ManagerBackupCluster;
+import io.skep.backup.restic.ResticDirectories;
+import io.skep.backup.run.BackupScheduler;
 import io.skep.common.EngineException;
 import io.skep.common.HostAndPort;
 import io.skep.common.NodeCondition;
@@ -130,6 +133,13 @@ final class Daemon {
         DataDirectory.create(configuration.execRoot(), "rwx--x--x", "exec-root");
         register("pidfile", PidFile.write(configuration.pidFile()));
 
+        ResticDirectories restic = ResticDirectories.of(configuration.dataRoot(), configuration.execRoot());
+        try {
+            restic.clean();
+        } catch (IOException e) {
+            LOG.warn("backup: failed to delete temporary files: {}", e.getMessage());
+        }
+
         TrustedClock clock =
                 register("clock", new TrustedClock(configuration.dataRoot().resolve("clock"), conditions));
         schedule(CLOCK_CHECK, clock::check);
@@ -151,6 +161,9 @@ final class Daemon {
         // Closed before the API server, so that requests are still served during the leadership transfer.
         register("node", node);
         node.start();
+        BackupScheduler backups =
+                register("backup scheduler", new BackupScheduler(restic, conditions, Clock.systemUTC()));
+        schedule(BackupScheduler.PERIOD, () -> backups.check(ManagerBackupCluster.ifLeader(node, engine)));
         if (configuration.metricsAddress().isPresent()) {
             register(
                     "metrics",
@@ -264,6 +277,7 @@ final class Daemon {
                 BuildVersion.CURRENT.commit(),
                 "",
                 configuration.dataRoot(),
+                configuration.execRoot(),
                 this::labels,
                 () -> configuration.log().level().compareTo(LogLevel.DEBUG) <= 0,
                 this::warnings,

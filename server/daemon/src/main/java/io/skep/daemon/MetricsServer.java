@@ -5,7 +5,10 @@ import com.sun.net.httpserver.HttpServer;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.skep.backup.run.BackupStatus;
+import io.skep.backup.run.BackupStatus.Step;
 import io.skep.common.HostAndPort;
+import io.skep.common.NodeCondition;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
@@ -13,6 +16,8 @@ import io.skep.store.Consensus.Member;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Executors;
@@ -73,6 +78,7 @@ final class MetricsServer implements AutoCloseable {
                     ? 1
                     : 0;
         });
+        registerBackups(node);
         gauge(
                 node,
                 "swarm_manager_quorum_members",
@@ -105,6 +111,52 @@ final class MetricsServer implements AutoCloseable {
                 "Number of tasks by state",
                 state -> state.tasks().values().stream()
                         .map(value -> value.getStatus().getState()));
+    }
+
+    private void registerBackups(SwarmNode node) {
+        backups(
+                node,
+                "skep_backups_failed",
+                "Number of backup steps whose last attempt failed",
+                steps -> steps.stream().filter(Step::failed).count());
+        backups(
+                node,
+                "skep_backups_overdue",
+                "Number of backup steps that are overdue",
+                steps -> steps.stream().filter(Step::overdue).count());
+        backups(
+                node,
+                "skep_backups_last_success_timestamp_seconds",
+                "The oldest of the steps' last successes, in Unix time; 0 if one has never succeeded",
+                steps -> steps.stream()
+                        .map(Step::lastSuccess)
+                        .mapToLong(time -> time == null ? 0 : time.getEpochSecond())
+                        .min()
+                        .orElse(0));
+        gauge(
+                node,
+                "skep_local_backup_failed",
+                "Whether this manager fails to write its local backups (1) or not (0)",
+                _ -> node.conditions().stream()
+                        .filter(active -> active.condition().type() == NodeCondition.Type.LOCAL_BACKUP)
+                        .count());
+    }
+
+    private void backups(SwarmNode node, String name, String help, ToDoubleFunction<List<Step>> value) {
+        GaugeWithCallback.builder()
+                .name(name)
+                .help(help)
+                .labelNames("kind")
+                .callback(gauge -> {
+                    ClusterAccess cluster = node.cluster();
+                    if (cluster != null) {
+                        new BackupStatus(cluster.localState(), Instant.now())
+                                .steps().stream()
+                                        .collect(Collectors.groupingBy(Step::kind))
+                                        .forEach((kind, steps) -> gauge.call(value.applyAsDouble(steps), kind));
+                    }
+                })
+                .register(registry);
     }
 
     private void gauge(SwarmNode node, String name, String help, ToDoubleFunction<ClusterAccess> value) {

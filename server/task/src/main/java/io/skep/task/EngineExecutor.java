@@ -82,6 +82,12 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 engine::networks,
                 engine::volumes,
                 engine.fences(),
+                new EngineVolumeJobs(
+                        engine::containers,
+                        engine::volumes,
+                        engine::execs,
+                        engine.settings().dataRoot(),
+                        engine.settings().execRoot()),
                 engine.events(),
                 pull(engine),
                 engine::volumeDrivers,
@@ -108,6 +114,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             Supplier<Networks> networks,
             Supplier<Volumes> volumes,
             WriterFences fences,
+            EngineVolumeJobs volumeJobs,
             EngineEvents events,
             TaskImages images,
             Supplier<List<String>> volumeDrivers,
@@ -120,7 +127,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.networkConfigurer = new NodeNetworkConfigurer(networks, attachments);
         this.volumes = new TaskVolumes(volumes);
         this.sharedVolumes = new SharedVolumeAccess(fences);
-        this.volumeOperator = new EngineVolumeOperator(containers, volumes, this.volumes);
+        this.volumeOperator = new EngineVolumeOperator(containers, volumes, this.volumes, volumeJobs);
         this.images = images;
         this.volumeDrivers = volumeDrivers;
         this.peers = peers;

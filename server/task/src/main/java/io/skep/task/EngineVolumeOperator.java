@@ -34,11 +34,14 @@ final class EngineVolumeOperator implements VolumeOperator {
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
     private final TaskVolumes claims;
+    private final EngineVolumeJobs jobs;
 
     /** Completes when the cancelled operations have ended and their staging directories are out of the way. */
     private CompletableFuture<?> settled = CompletableFuture.completedFuture(null);
 
-    EngineVolumeOperator(Supplier<Containers> containers, Supplier<Volumes> volumes, TaskVolumes claims) {
+    EngineVolumeOperator(
+            Supplier<Containers> containers, Supplier<Volumes> volumes, TaskVolumes claims, EngineVolumeJobs jobs) {
+        this.jobs = jobs;
         this.claims = claims;
         this.volumes = volumes;
         this.users = () -> new VolumeUsers(containers.get(), volumes.get());
@@ -52,6 +55,7 @@ final class EngineVolumeOperator implements VolumeOperator {
                         ? () -> {}
                         : new MoveTarget(operation, context, volumes, users);
             case DELETE_COPY -> () -> deleteCopy(operation.getVolumes(0));
+            case JOB -> jobs.worker(operation, context, claims);
             case KIND_NOT_SET ->
                 () -> {
                     throw new IOException("this Skep version does not support the operation; upgrade the node");
@@ -104,6 +108,7 @@ final class EngineVolumeOperator implements VolumeOperator {
             worker.run();
             return VolumeReport.newBuilder()
                     .setState(VolumeReport.State.SUCCEEDED)
+                    .setSnapshot(worker.snapshot())
                     .build();
         } catch (IOException | TaskFailure | RuntimeException e) {
             if (Thread.interrupted()) {
@@ -127,8 +132,10 @@ final class EngineVolumeOperator implements VolumeOperator {
     @Override
     public void retain(List<VolumeOperation> operations) {
         Set<String> staged = operations.stream()
-                .filter(VolumeOperation::hasReceive)
-                .map(operation -> operation.getReceive().getMoveId())
+                .filter(operation -> operation.hasReceive() || operation.hasJob())
+                .map(operation -> operation.hasJob()
+                        ? operation.getId()
+                        : operation.getReceive().getMoveId())
                 .collect(Collectors.toSet());
         settled = settled.thenRunAsync(
                 () -> clean(staging -> {

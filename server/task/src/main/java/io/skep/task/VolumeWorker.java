@@ -12,6 +12,11 @@ interface VolumeWorker extends AutoCloseable {
     /** Receives a new version of the operation, on another thread. Must not block. */
     default void update(VolumeOperation operation) {}
 
+    /** Returns the backup snapshot of an operation that has succeeded, if it has one. */
+    default String snapshot() {
+        return "";
+    }
+
     /** Releases its connections. Called after the outcome is reported, so that it arrives before a peer's complaint. */
     @Override
     default void close() {}

@@ -86,6 +86,12 @@ final class EngineExecutorTest {
                     () -> networks,
                     engine::volumes,
                     engine.fences,
+                    new EngineVolumeJobs(
+                            engine::containers,
+                            engine::volumes,
+                            engine::execs,
+                            engine.fixture.directory,
+                            engine.fixture.directory),
                     engine.listeners,
                     this::pull,
                     () -> List.of("local"),

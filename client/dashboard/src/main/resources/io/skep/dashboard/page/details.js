@@ -2,6 +2,7 @@
 
 import { nodeActions, serviceActions, stackActions } from './actions.js';
 import { get } from './api.js';
+import { hasBackupTrouble } from './backups.js';
 import { changed, cluster, earlier, isPresent, mood, nodeName, replicas, serviceName, stackOf, taskName } from './cluster.js';
 import { h } from './dom.js';
 import { log } from './logs.js';
@@ -130,7 +131,7 @@ function node(id) {
       fact('Engine', found.Description?.Engine?.EngineVersion),
       fact('Labels', Object.entries(found.Spec.Labels ?? {}).map(([name, value]) => `${name}=${value}`).join(', '))),
     nodeActions(found),
-    (found.Status.State !== 'ready' || found.Spec.Availability !== 'active') && explanation('node', id),
+    (found.Status.State !== 'ready' || found.Spec.Availability !== 'active' || hasBackupTrouble(id)) && explanation('node', id),
     plots(id),
     tasksTable(tasks, 'Tasks', taskName),
   ];

@@ -1,5 +1,6 @@
 // The frame of the page: what the address names is shown beside the shelf.
 
+import { backupTrouble, watchBackups } from './backups.js';
 import { changed, cluster, follow, onChange, replicas } from './cluster.js';
 import { fill, h } from './dom.js';
 import { services } from './services.js';
@@ -51,7 +52,8 @@ function summary() {
   });
   return h('p', { class: 'summary' },
     count(nodes.length, 'node'), ...(away.length ? [', ', h('a', { href: `#/node/${away[0].ID}` }, `${away.length} not ready`)] : []), ' · ',
-    running === wanted ? `${count(wanted, 'task')} running` : h('strong', {}, `${running} of ${count(wanted, 'task')} running`));
+    running === wanted ? `${count(wanted, 'task')} running` : h('strong', {}, `${running} of ${count(wanted, 'task')} running`),
+    ...backupTrouble());
 }
 
 const link = (address, text, kinds, kind) =>
@@ -146,3 +148,4 @@ onChange(draw);
 draw();
 follow();
 watchUsage();
+watchBackups();

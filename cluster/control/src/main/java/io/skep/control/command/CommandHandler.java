@@ -29,6 +29,7 @@ public final class CommandHandler {
     private final RegistryCommands registry = new RegistryCommands();
     private final VolumeCommands volumes;
     private final MoveCommands moves;
+    private final BackupCommands backups;
     private final TaskStatusCommands reports = new TaskStatusCommands();
 
     public CommandHandler(IdSource ids, NodeLiveness liveness, Supplier<List<Member>> members) {
@@ -41,6 +42,7 @@ public final class CommandHandler {
         data = new SecretConfigCommands(ids);
         certificates = new CertificateCommands(ids);
         volumes = new VolumeCommands(ids);
+        backups = new BackupCommands(ids);
         moves = new MoveCommands(ids, NodeFit::rejection);
     }
 
@@ -88,6 +90,7 @@ public final class CommandHandler {
             case UPDATE_ACCESS -> access.update(transaction, command);
             case UPDATE_REGISTRY -> registry.update(transaction, command.getUpdateRegistry());
             case UPDATE_VOLUME -> volumes.update(transaction, now, command.getUpdateVolume());
+            case UPDATE_BACKUPS -> backups.update(transaction, now, command.getUpdateBackups());
             case MOVE_VOLUME -> moves.handle(transaction, now, command.getMoveVolume());
             case REPORT_VOLUME -> VolumeOperations.report(transaction, now, command.getReportVolume());
             case KIND_NOT_SET ->

@@ -120,6 +120,10 @@ public final class FeatureGate {
             case UPDATE_REGISTRY -> of(command.getUpdateRegistry());
             case UPDATE_CLUSTER ->
                 of(state.cluster(), command.getUpdateCluster().getSpec().getCaConfig());
+            case UPDATE_BACKUPS ->
+                command.getUpdateBackups().hasDisable()
+                        ? null
+                        : new Feature("a backup repository", FeatureLevel.VOLUMES);
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec());

@@ -6,6 +6,7 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.VolumeLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -155,6 +156,7 @@ final class ServiceCommands {
         ServiceSpec spec = withDefaults(given);
         ServiceValidation.check(spec);
         VolumeLabels.check(spec);
+        BackupLabels.check(spec);
         ServiceSpec resolved = withNetworkIds(state, spec);
         checkPorts(state, serviceId, resolved.getEndpoint());
         if (Lookups.hasIngressPorts(resolved.getEndpoint()) && Lookups.ingress(state) == null) {

@@ -6,7 +6,9 @@ import io.skep.control.allocator.HostSubnets;
 import io.skep.control.command.NetworkCommands;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.EngineVersion;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
+import io.skep.wire.Cluster;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
@@ -35,6 +37,9 @@ public final class ClusterConditions {
     private static final Pattern INCOMPATIBLE_IPSEC =
             Pattern.compile("25\\.0\\.1[34]|28\\.2\\.2|29\\.[01]\\.[0-9]+|29\\.2\\.0");
 
+    /** Precedes the name in the subject of a volume's backup condition. */
+    private static final String VOLUME_SUBJECT = "volume ";
+
     private ClusterConditions() {}
 
     /**
@@ -61,7 +66,20 @@ public final class ClusterConditions {
         }
         conditions.removeIf(condition -> condition.getType().equals(NodeCondition.Type.SUBNET_COLLISION.id())
                 && visible.networks().byName(condition.getSubject()) == null);
+        conditions.removeIf(condition -> isBackup(condition) && !seesBackup(visible, condition));
         return conditions;
+    }
+
+    private static boolean isBackup(NodeConditionReport condition) {
+        return condition.getType().equals(NodeCondition.Type.BACKUP.id());
+    }
+
+    /** Only administrators see the backup settings. Others learn about the backups of the volumes that they see. */
+    private static boolean seesBackup(ClusterState visible, NodeConditionReport condition) {
+        Cluster cluster = visible.cluster();
+        return (cluster != null && cluster.hasBackups())
+                || (condition.getSubject().startsWith(VOLUME_SUBJECT)
+                        && visible.volumes().get(condition.getSubject().substring(VOLUME_SUBJECT.length())) != null);
     }
 
     /** Returns the subnet collisions between the overlay networks that a node is attached to and its own routes. */
@@ -111,6 +129,13 @@ public final class ClusterConditions {
         boolean usesMesh = ports.stream().anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS);
         return of(visible, node).stream()
                 .filter(condition -> {
+                    if (isBackup(condition)) {
+                        return VolumeRecords.mounts(visible, service).stream()
+                                .anyMatch(mount -> condition.getSubject().equals(VOLUME_SUBJECT + mount.name()));
+                    }
+                    if (condition.getType().equals(NodeCondition.Type.LOCAL_BACKUP.id())) {
+                        return false;
+                    }
                     if (condition.getType().equals(NodeCondition.Type.PORT_CONFLICT.id())) {
                         return ports.stream().anyMatch(port -> subject(port).equals(condition.getSubject()));
                     }

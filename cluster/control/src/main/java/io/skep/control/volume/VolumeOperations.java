@@ -45,6 +45,9 @@ public final class VolumeOperations {
         if (VolumeRecords.isMoving(volume) && Move.isFirst(volume)) {
             addMove(state, volume.getMove(), operations);
         }
+        if (VolumeJobs.isActive(volume)) {
+            operations.add(VolumeJobs.operation(state, volume));
+        }
         for (StaleCopy copy : volume.getStaleCopiesList()) {
             if (copy.getDeleting()) {
                 operations.add(VolumeOperation.newBuilder()
@@ -132,6 +135,7 @@ public final class VolumeOperations {
                 .build();
         switch (operation.getKindCase()) {
             case SEND, RECEIVE -> new Move(transaction, now, volume.getMove()).report(report);
+            case JOB -> VolumeJobs.report(transaction, now, volume, report);
             case DELETE_COPY -> StaleCopyReaper.report(transaction, now, volume, report);
             case KIND_NOT_SET -> throw new IllegalStateException("operation " + operation.getId() + " has no kind");
         }

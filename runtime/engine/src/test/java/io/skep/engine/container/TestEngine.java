@@ -245,6 +245,10 @@ public final class TestEngine implements AutoCloseable {
         return instance.containers;
     }
 
+    public Execs execs() {
+        return instance.execs;
+    }
+
     /** Lets an engine without networks hang for ever the next time that a container leaves them; tells when it does. */
     CompletableFuture<Void> hangAtNextDetach() {
         CompletableFuture<Void> reached = new CompletableFuture<>();

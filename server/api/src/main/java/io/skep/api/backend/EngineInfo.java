@@ -15,6 +15,7 @@ import java.util.function.Supplier;
  * @param commit the commit it was built from, or empty
  * @param buildTime RFC 3339, or empty
  * @param dataRoot the daemon's data directory
+ * @param execRoot the daemon's runtime directory
  * @param labels {@code name=value} pairs; read on each request, because the configuration can be reloaded
  * @param debug whether debug logging is enabled; read on each request
  * @param warnings such as certificates about to expire; read on each {@code docker info}
@@ -27,11 +28,12 @@ public record EngineInfo(
         String commit,
         String buildTime,
         Path dataRoot,
+        Path execRoot,
         Supplier<List<String>> labels,
         BooleanSupplier debug,
         Supplier<List<String>> warnings,
         String minApiVersion) {
-    /** Describes a daemon that serves all API versions. */
+    /** Describes a daemon that serves all API versions, and has its runtime directory in its data directory. */
     public EngineInfo(
             String id,
             String hostname,
@@ -42,7 +44,18 @@ public record EngineInfo(
             Supplier<List<String>> labels,
             BooleanSupplier debug,
             Supplier<List<String>> warnings) {
-        this(id, hostname, version, commit, buildTime, dataRoot, labels, debug, warnings, ApiVersion.OLDEST.toString());
+        this(
+                id,
+                hostname,
+                version,
+                commit,
+                buildTime,
+                dataRoot,
+                dataRoot.resolve("run"),
+                labels,
+                debug,
+                warnings,
+                ApiVersion.OLDEST.toString());
     }
 
     /** Returns the path of the audit log. */

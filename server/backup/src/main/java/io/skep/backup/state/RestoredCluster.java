@@ -12,6 +12,7 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.RootCA;
+import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -65,12 +66,20 @@ public final class RestoredCluster {
             }
             transaction.put(Kind.NODE, worker.build());
         }
-        transaction.put(
-                Kind.CLUSTER,
-                backup.cluster().toBuilder()
-                        .setReconnectUntil(Times.of(now.plus(workerTimeout)))
-                        .build());
+        backup.state().volumes().values().forEach(volume -> transaction.put(Kind.VOLUME, withoutOperations(volume)));
+        Cluster.Builder cluster = backup.cluster().toBuilder().setReconnectUntil(Times.of(now.plus(workerTimeout)));
+        if (cluster.hasBackups()) {
+            cluster.getBackupsBuilder().setSince(Times.of(now));
+        }
+        transaction.put(Kind.CLUSTER, cluster.build());
         return transaction.commit();
+    }
+
+    /** A move, restore or deletion that was pending in the backup could now destroy newer data on a surviving node. */
+    private static VolumeRecord withoutOperations(VolumeRecord volume) {
+        VolumeRecord.Builder idle = volume.toBuilder().clearMove().clearJob().clearHold();
+        idle.getStaleCopiesBuilderList().forEach(copy -> copy.clearExpiresAt().clearDeleting());
+        return idle.build();
     }
 
     /** Whether a node of the backup keeps its tasks while the new manager waits for it. */

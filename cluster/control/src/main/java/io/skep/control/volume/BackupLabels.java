@@ -1,0 +1,129 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.store.ClusterState;
+import io.skep.wire.Mount;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.VolumeJob;
+import io.skep.wire.VolumeRecord;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** Reads how volumes are backed up from their labels and from those of the services that write to them. */
+public final class BackupLabels {
+    static final String MODE = "io.skep.backup";
+    static final String COMMAND = "io.skep.backup.command";
+
+    /** Where services disagree, the later value applies. */
+    private static final List<String> MODES = List.of("off", "live", "pause", "stop");
+
+    private final Map<String, List<Service>> writers = new HashMap<>();
+
+    /** Reads all services. */
+    public BackupLabels(ClusterState state) {
+        for (Service service : state.services().values()) {
+            VolumeRecords.mounts(state, service).stream()
+                    .filter(NamedMount::isWriter)
+                    .map(NamedMount::name)
+                    .distinct()
+                    .forEach(name -> writers.computeIfAbsent(name, _ -> new ArrayList<>())
+                            .add(service));
+        }
+    }
+
+    /**
+     * Checks the labels of a service and its volumes.
+     *
+     * @throws CommandException if a value is unknown
+     */
+    public static void check(ServiceSpec spec) {
+        check(spec.getAnnotations().getLabelsMap());
+        for (Mount mount : spec.getTask().getContainer().getMountsList()) {
+            check(mount.getVolumeOptions().getLabelsMap());
+        }
+    }
+
+    private static void check(Map<String, String> labels) {
+        if (labels.containsKey(MODE) && !MODES.contains(value(labels))) {
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "invalid value \"" + labels.get(MODE) + "\" for label " + MODE + ": use pause, stop, live or off");
+        }
+    }
+
+    private static String value(Map<String, String> labels) {
+        return labels.getOrDefault(MODE, "").toLowerCase(Locale.ROOT);
+    }
+
+    private static String command(Service service) {
+        return service.getSpec().getAnnotations().getLabelsOrDefault(COMMAND, "");
+    }
+
+    private static String mode(Service service) {
+        String value = value(service.getSpec().getAnnotations().getLabelsMap());
+        return MODES.contains(value) ? value : command(service).isBlank() ? "pause" : "live";
+    }
+
+    /** Returns "pause", "stop", "live" or "off". The volume's own label comes first. */
+    public String mode(VolumeRecord volume) {
+        String own = value(volume.getLabelsMap());
+        return MODES.contains(own)
+                ? own
+                : writersOf(volume).stream()
+                        .map(BackupLabels::mode)
+                        .max(Comparator.comparingInt(MODES::indexOf))
+                        .orElse("pause");
+    }
+
+    /** Whether scheduled backups include a volume: it has data, and no label excludes it. */
+    public boolean isScheduled(VolumeRecord volume) {
+        return (volume.getData() != VolumeRecord.Data.NEW || volume.getAmbiguous())
+                && !mode(volume).equals("off");
+    }
+
+    /** Returns the local named volumes that services write to, and that no backup includes for lack of a record. */
+    public List<String> unpinned(ClusterState state) {
+        return writers.entrySet().stream()
+                .filter(each -> state.volumes().get(each.getKey()) == null
+                        && each.getValue().stream().anyMatch(service -> wantsBackup(state, service, each.getKey())))
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+    }
+
+    private static boolean wantsBackup(ClusterState state, Service service, String name) {
+        return !mode(service).equals("off")
+                && VolumeRecords.mounts(state, service).stream()
+                        .anyMatch(mount -> mount.name().equals(name)
+                                && !mount.isEphemeral()
+                                && !value(mount.mount().getVolumeOptions().getLabelsMap())
+                                        .equals("off"));
+    }
+
+    /** Returns a job with the mode and the dump commands of a volume. */
+    VolumeJob.Builder newJob(VolumeRecord volume) {
+        VolumeJob.Builder job = VolumeJob.newBuilder()
+                .setMode(
+                        switch (mode(volume)) {
+                            case "live" -> VolumeJob.Mode.LIVE;
+                            case "stop" -> VolumeJob.Mode.STOP;
+                            default -> VolumeJob.Mode.PAUSE;
+                        });
+        writersOf(volume).stream()
+                .filter(service -> !command(service).isBlank())
+                .sorted(Comparator.comparing(Service::getId))
+                .forEach(service ->
+                        job.addDumpsBuilder().setServiceId(service.getId()).setCommand(command(service)));
+        return job;
+    }
+
+    private List<Service> writersOf(VolumeRecord volume) {
+        return writers.getOrDefault(volume.getName(), List.of());
+    }
+}

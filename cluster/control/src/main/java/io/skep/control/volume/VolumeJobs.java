@@ -1,0 +1,270 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.BackupSettings;
+import io.skep.wire.Cluster;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.StaleCopy;
+import io.skep.wire.UpdateBackups;
+import io.skep.wire.VolumeJob;
+import io.skep.wire.VolumeJob.Phase;
+import io.skep.wire.VolumeJobOrder;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReport;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts and ends the backups and restores of volumes. A job is part of its volume's record, so it survives a leader
+ * change, and its hold ends in the same transaction as the job.
+ *
+ * <pre>
+ * RUNNING --> STOPPING --> FINISHING --> SUCCEEDED
+ *    |_________________________________^  a backup that stops no task
+ * </pre>
+ */
+public final class VolumeJobs {
+    private VolumeJobs() {}
+
+    public static boolean isActive(VolumeRecord volume) {
+        Phase phase = volume.getJob().getPhase();
+        return volume.hasJob() && phase != Phase.SUCCEEDED && phase != Phase.FAILED;
+    }
+
+    /** Starts a backup and returns its ID. One that cannot run is recorded as failed, so that it raises a condition. */
+    public static String startBackup(Transaction transaction, Instant now, String name, String id) {
+        ClusterState state = transaction.state();
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume == null) {
+            throw new CommandException(
+                    Code.NOT_FOUND,
+                    "volume " + name + " is not pinned, so it cannot be backed up; see \"skep volume ls\"");
+        }
+        if (isActive(volume) && !volume.getJob().getRestore()) {
+            return volume.getJob().getId();
+        }
+        requireIdle(volume);
+        if (volume.getData() == VolumeRecord.Data.NEW && !volume.getAmbiguous()) {
+            throw new CommandException(Code.FAILED_PRECONDITION, "volume " + name + " has no data yet");
+        }
+        VolumeRecord started = start(volume, new BackupLabels(state).newJob(volume), id, volume.getNodeId(), now);
+        String obstacle = volume.getNodeId().isEmpty() && volume.getAmbiguous()
+                ? "several nodes have a copy; choose one with \"skep volume adopt\""
+                : obstacle(state, started);
+        if (obstacle == null) {
+            transaction.put(Kind.VOLUME, started);
+        } else {
+            fail(transaction, now, started, obstacle);
+        }
+        return id;
+    }
+
+    /** Starts a restore and returns its ID. A volume that has no record, as after its removal, gets one. */
+    public static String startRestore(Transaction transaction, Instant now, UpdateBackups.Restore request, String id) {
+        ClusterState state = transaction.state();
+        Node node = Lookups.require(state, Kind.NODE, request.getNodeId());
+        VolumeRecord volume = state.volumes().get(request.getVolume());
+        if (volume == null) {
+            // Their tasks have no claims, so a hold would not stop them.
+            VolumeRecords.requireUnused(state, request.getVolume());
+            volume = VolumeRecord.newBuilder()
+                    .setName(request.getVolume())
+                    .setUid(id)
+                    .setGeneration(1)
+                    .build();
+        }
+        requireIdle(volume);
+        volume = keepCopy(volume, node);
+        VolumeRecord started = start(
+                volume,
+                VolumeJob.newBuilder().setRestore(true).setSnapshot(request.getSnapshot()),
+                id,
+                node.getId(),
+                now);
+        String obstacle = obstacle(state, started);
+        if (obstacle != null) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION, "cannot restore volume " + volume.getName() + ": " + obstacle);
+        }
+        transaction.put(Kind.VOLUME, started);
+        return id;
+    }
+
+    /** The expiry of a stale copy on the target would delete the restored data with it. */
+    private static VolumeRecord keepCopy(VolumeRecord volume, Node target) {
+        VolumeRecord.Builder next = volume.toBuilder();
+        for (StaleCopy.Builder copy : next.getStaleCopiesBuilderList()) {
+            if (copy.getNodeId().equals(target.getId())) {
+                if (copy.getDeleting()) {
+                    throw new CommandException(
+                            Code.FAILED_PRECONDITION,
+                            "node " + DisplayFormat.name(target) + " is deleting its old copy; try again afterwards");
+                }
+                copy.clearExpiresAt();
+            }
+        }
+        return next.build();
+    }
+
+    private static void requireIdle(VolumeRecord volume) {
+        VolumeRecords.requireNotHeld(volume);
+        if (isActive(volume)) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "volume " + volume.getName() + " is being " + participle(volume.getJob())
+                            + "; try again afterwards");
+        }
+    }
+
+    private static String participle(VolumeJob job) {
+        return job.getRestore() ? "restored" : "backed up";
+    }
+
+    private static VolumeRecord start(
+            VolumeRecord volume, VolumeJob.Builder job, String id, String nodeId, Instant now) {
+        return volume.toBuilder()
+                .setJob(job.setId(id)
+                        .setNodeId(nodeId)
+                        .setGeneration(volume.getGeneration())
+                        .setSince(ProtoTimes.timestamp(now)))
+                .build();
+    }
+
+    /** Returns why the job of a volume cannot continue, or null. */
+    static @Nullable String obstacle(ClusterState state, VolumeRecord volume) {
+        VolumeJob job = volume.getJob();
+        Node node = state.nodes().get(job.getNodeId());
+        if (!Lookups.requireCluster(state).getBackups().hasSettings()) {
+            return "no backup repository is configured";
+        } else if (node == null) {
+            return "its node was removed from the swarm";
+        } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+            return "node " + DisplayFormat.name(node) + " is down";
+        } else if (!NodeCapabilities.isSkep(node)) {
+            return "node " + DisplayFormat.name(node) + " runs Docker Engine, and backups need a Skep node";
+        } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES) {
+            return "node " + DisplayFormat.name(node) + " runs a Skep version without backups; upgrade it";
+        } else if (!Nodes.withoutExecutor(node).isEmpty()) {
+            return "node " + DisplayFormat.name(node) + " has no container engine";
+        } else if (hasOtherData(volume)) {
+            return "the volume got another owner or writer meanwhile";
+        } else if (job.getPhase() == Phase.RUNNING && VolumeRecords.isMoving(volume)) {
+            return "the volume is being moved";
+        }
+        return null;
+    }
+
+    /** Each writer of a shared volume has a new generation, which matters to a backup but not to a restore. */
+    private static boolean hasOtherData(VolumeRecord volume) {
+        return volume.getJob().getGeneration() != volume.getGeneration()
+                && !(volume.getJob().getRestore() && SharedVolumeRules.isShared(volume));
+    }
+
+    /** Returns what the node of an active job has to do. */
+    static VolumeOperation operation(ClusterState state, VolumeRecord volume) {
+        Cluster cluster = Lookups.requireCluster(state);
+        BackupSettings settings = cluster.getBackups().getSettings();
+        return VolumeOperation.newBuilder()
+                .setId(volume.getJob().getId())
+                .setNodeId(volume.getJob().getNodeId())
+                .addVolumes(VolumeRecords.newClaim(volume, List.of()))
+                .setJob(VolumeJobOrder.newBuilder()
+                        .setJob(volume.getJob())
+                        .setRepository(settings.getRepository())
+                        .setClusterId(cluster.getId())
+                        .setDowntimeLimitSeconds(settings.getDowntimeLimitSeconds())
+                        .putAllLabels(volume.getLabelsMap()))
+                .build();
+    }
+
+    /** Applies the report of an active job's node. */
+    static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
+        VolumeJob job = volume.getJob();
+        switch (report.getState()) {
+            case READY -> {
+                if (job.getPhase() == Phase.RUNNING) {
+                    hold(transaction, now, volume);
+                }
+            }
+            case SUCCEEDED -> succeed(transaction, now, volume, report.getSnapshot());
+            case FAILED ->
+                fail(
+                        transaction,
+                        now,
+                        volume,
+                        "node " + VolumeRecords.nodeName(transaction.state(), job.getNodeId()) + ": "
+                                + report.getError());
+            case RUNNING, UNRECOGNIZED -> {}
+        }
+    }
+
+    private static void hold(Transaction transaction, Instant now, VolumeRecord volume) {
+        if (volume.hasHold()) {
+            fail(transaction, now, volume, volume.getHold().getReason());
+            return;
+        }
+        VolumeRecord.Builder next = volume.toBuilder();
+        next.getJobBuilder().setPhase(Phase.STOPPING).setSince(ProtoTimes.timestamp(now));
+        next.getHoldBuilder()
+                .setHolder(volume.getJob().getId())
+                .setReason("it is being " + participle(volume.getJob()))
+                .setSince(ProtoTimes.timestamp(now));
+        transaction.put(Kind.VOLUME, next.build());
+    }
+
+    private static void succeed(Transaction transaction, Instant now, VolumeRecord volume, String snapshot) {
+        ClusterState state = transaction.state();
+        VolumeJob job = volume.getJob();
+        Node node = state.nodes().get(job.getNodeId());
+        if (node == null || hasOtherData(volume)) {
+            fail(transaction, now, volume, String.valueOf(obstacle(state, volume)));
+            return;
+        }
+        VolumeRecord.Builder next;
+        if (job.getRestore()) {
+            next = ended(VolumeRecords.withOwner(state, volume, node, now), Phase.SUCCEEDED, now);
+            if (SharedVolumeRules.isShared(volume)) {
+                next.setFileSystemId(SharedVolumeRules.fileSystemId(node));
+            }
+        } else {
+            String id = snapshot.matches("[0-9a-f]{8,64}") ? snapshot : "";
+            next = ended(volume, Phase.SUCCEEDED, now);
+            next.getJobBuilder().setSnapshot(id);
+            next.getLastBackupBuilder()
+                    .setAt(ProtoTimes.timestamp(now))
+                    .setSnapshot(id)
+                    .setGeneration(volume.getGeneration());
+        }
+        // After a restore, too, the repository has the volume's data.
+        transaction.put(Kind.VOLUME, next.clearBackupError().build());
+    }
+
+    static void fail(Transaction transaction, Instant now, VolumeRecord volume, String error) {
+        VolumeRecord.Builder next = ended(volume, Phase.FAILED, now);
+        next.getJobBuilder().setError(error);
+        if (!volume.getJob().getRestore()) {
+            next.setBackupError(error);
+        }
+        transaction.put(Kind.VOLUME, next.build());
+    }
+
+    private static VolumeRecord.Builder ended(VolumeRecord volume, Phase phase, Instant now) {
+        VolumeRecord.Builder next = volume.toBuilder();
+        // Dump commands may contain passwords.
+        next.getJobBuilder().setPhase(phase).setSince(ProtoTimes.timestamp(now)).clearDumps();
+        return volume.getHold().getHolder().equals(volume.getJob().getId()) ? next.clearHold() : next;
+    }
+}

@@ -1,0 +1,85 @@
+package io.skep.api.backup;
+
+import io.skep.backup.run.BackupCluster;
+import io.skep.backup.state.StateBackup;
+import io.skep.engine.Engine;
+import io.skep.image.RegistryStore;
+import io.skep.manager.ClusterAccess;
+import io.skep.node.SwarmNode;
+import io.skep.registry.RegistryLayout;
+import io.skep.store.ClusterState;
+import io.skep.wire.Command;
+import io.skep.wire.UpdateBackups;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Gives backups access to this node's manager and to its copy of the cluster registry. */
+public final class ManagerBackupCluster implements BackupCluster {
+    private final SwarmNode node;
+    private final ClusterAccess cluster;
+    private final @Nullable Engine engine;
+
+    ManagerBackupCluster(SwarmNode node, ClusterAccess cluster, @Nullable Engine engine) {
+        this.node = node;
+        this.cluster = cluster;
+        this.engine = engine;
+    }
+
+    /** Returns the cluster if this node is its leader, and null otherwise. */
+    public static @Nullable BackupCluster ifLeader(SwarmNode node, @Nullable Engine engine) {
+        ClusterAccess cluster = node.cluster();
+        if (cluster == null) {
+            return null;
+        }
+        String self = node.status().nodeId();
+        return cluster.members().stream()
+                        .anyMatch(member -> member.leader() && member.nodeId().equals(self))
+                ? new ManagerBackupCluster(node, cluster, engine)
+                : null;
+    }
+
+    @Override
+    public ClusterState read() {
+        return cluster.read();
+    }
+
+    @Override
+    public ClusterState localState() {
+        return cluster.localState();
+    }
+
+    @Override
+    public String execute(UpdateBackups.Builder change) {
+        return cluster.execute(Command.newBuilder()
+                        .setRequestId(UUID.randomUUID().toString())
+                        .setUpdateBackups(change)
+                        .build())
+                .getId();
+    }
+
+    @Override
+    public StateBackup backUp(ClusterState state) {
+        return StateBackup.of(state, node.status().nodeId(), true, Instant.now());
+    }
+
+    @Override
+    public void exportRegistry(ClusterState state, Path directory) throws IOException, InterruptedException {
+        RegistryLayout.write(registry(), state, directory);
+    }
+
+    @Override
+    public List<String> importRegistry(ClusterState state, Path directory) throws IOException, InterruptedException {
+        return RegistryLayout.read(registry(), state, directory);
+    }
+
+    private RegistryStore registry() throws IOException {
+        if (engine == null) {
+            throw new IOException("this manager has no container engine, and so no copy of the registry");
+        }
+        return engine.images().registry();
+    }
+}

@@ -1,0 +1,367 @@
+package io.skep.backup.restic;
+
+import io.skep.certs.PrivateFiles;
+import io.skep.common.JsonTree;
+import io.skep.linux.AtomicFiles;
+import io.skep.wire.BackupRepository;
+import io.skep.wire.BackupSettings;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A restic repository, used through the {@code restic} command, version 0.14 or newer.
+ *
+ * <p>Credentials reach restic and ssh as files in a private directory that exists until {@link #close}, so they are in
+ * no command line and no environment. Methods block; interrupting the thread ends the command.
+ */
+public final class Restic implements AutoCloseable {
+    /** The limit for commands whose time depends on the amount of data. */
+    public static final Duration TRANSFER_TIMEOUT = Duration.ofHours(24);
+
+    private static final Duration QUERY_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration LOCK_RETRY = Duration.ofSeconds(3);
+    private static final Duration LOCK_TIMEOUT = Duration.ofMinutes(2);
+    private static final int LISTING_BYTES_MAX = 16 << 20;
+    private static final int IDS_PER_COMMAND = 500;
+    private static final int INCOMPLETE_SNAPSHOT = 3;
+
+    private final BackupRepository repository;
+    private final Path directory;
+    private final List<String> options = new ArrayList<>();
+    private final Map<String, String> environment = new HashMap<>();
+
+    /**
+     * The result of a backup.
+     *
+     * @param complete false if files were deleted while restic read their directory
+     */
+    public record Saved(String snapshot, boolean complete) {}
+
+    /** Prepares the credentials. The repository is not contacted yet. */
+    public Restic(BackupRepository repository, ResticDirectories directories) throws IOException {
+        this.repository = repository;
+        PrivateFiles.createDirectory(directories.credentials());
+        this.directory = Files.createTempDirectory(directories.credentials(), "");
+        options.addAll(List.of("--cache-dir", directories.cache().toString(), "--cleanup-cache"));
+        try {
+            prepare();
+        } catch (IOException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private void prepare() throws IOException {
+        environment.put("RESTIC_REPOSITORY", repository.getLocation());
+        environment.put("RESTIC_PASSWORD_FILE", write("password", repository.getPassword()));
+        environment.put("RESTIC_KEY_HINT", repository.getKeyId());
+        // A restic whose daemon was killed ends at its next progress line, with SIGPIPE.
+        environment.put("RESTIC_PROGRESS_FPS", "2");
+        // Trades CPU for memory, of which small hosts have less.
+        environment.put("GOGC", "30");
+        if (!repository.getS3AccessKeyId().isEmpty()) {
+            environment.put(
+                    "AWS_SHARED_CREDENTIALS_FILE",
+                    write(
+                            "s3",
+                            "[default]\naws_access_key_id = \"\"\"" + repository.getS3AccessKeyId()
+                                    + "\"\"\"\naws_secret_access_key = \"\"\"" + repository.getS3SecretAccessKey()
+                                    + "\"\"\"\n"));
+            environment.put("AWS_DEFAULT_REGION", repository.getS3Region());
+        }
+        if (ResticLocation.isSftp(repository.getLocation())) {
+            // restic parses the value as a CSV field.
+            options.addAll(List.of("--option", "\"sftp.command=" + sshCommand().replace("\"", "\"\"") + "\""));
+        }
+    }
+
+    private String sshCommand() throws IOException {
+        List<String> ssh = new ArrayList<>(List.of(
+                "ssh",
+                "-oBatchMode=yes",
+                "-oStrictHostKeyChecking=yes",
+                "-oConnectTimeout=20",
+                "-oServerAliveInterval=20"));
+        if (!repository.getSshPrivateKey().isEmpty()) {
+            ssh.addAll(List.of(
+                    "-oIdentitiesOnly=yes",
+                    "-i",
+                    write("ssh-key", repository.getSshPrivateKey().strip() + "\n")));
+        }
+        if (!repository.getSshKnownHosts().isEmpty()) {
+            ssh.add("-oUserKnownHostsFile=\"" + write("known-hosts", repository.getSshKnownHosts()) + "\"");
+        }
+        ssh.addAll(ResticLocation.sshDestination(repository.getLocation()));
+        ssh.addAll(List.of("-s", "sftp"));
+        return ssh.stream().map(word -> "'" + word + "'").collect(Collectors.joining(" "));
+    }
+
+    private String write(String name, String text) throws IOException {
+        return write(name, text.getBytes(StandardCharsets.UTF_8)).toString();
+    }
+
+    private Path write(String name, byte[] content) throws IOException {
+        Path file = directory.resolve(name);
+        PrivateFiles.write(file, content, PrivateFiles.Readers.OWNER);
+        return file;
+    }
+
+    public void init() throws IOException, InterruptedException {
+        run(OPEN_TIMEOUT, List.of("init"));
+    }
+
+    /** Opens the repository, and returns the ID of the key that the password belongs to. */
+    public String keyId() throws IOException, InterruptedException {
+        for (Map<?, ?> key : objects(query(OPEN_TIMEOUT, "key", "list", "--no-lock"))) {
+            if (Boolean.TRUE.equals(key.get("current"))) {
+                return String.valueOf(key.get("id"));
+            }
+        }
+        throw new ResticException("restic listed no current key");
+    }
+
+    public void addKey(String password) throws IOException, InterruptedException {
+        run(QUERY_TIMEOUT, List.of("key", "add", "--user", "skep", "--new-password-file", write("new", password)));
+    }
+
+    /** Lists the snapshots of all Skep clusters, oldest first. */
+    public List<ResticSnapshot> snapshots() throws IOException, InterruptedException {
+        List<ResticSnapshot> snapshots = new ArrayList<>();
+        for (Map<?, ?> each : objects(query(QUERY_TIMEOUT, "snapshots", "--no-lock"))) {
+            if (each.get("hostname") instanceof String host
+                    && host.startsWith(ResticSnapshot.HOST_PREFIX)
+                    && each.get("tags") instanceof List<?> tags
+                    && !tags.isEmpty()) {
+                snapshots.add(new ResticSnapshot(
+                        String.valueOf(each.get("id")),
+                        OffsetDateTime.parse(String.valueOf(each.get("time"))).toInstant(),
+                        host.substring(ResticSnapshot.HOST_PREFIX.length()),
+                        String.valueOf(tags.getFirst())));
+            }
+        }
+        snapshots.sort(Comparator.comparing(ResticSnapshot::time));
+        return snapshots;
+    }
+
+    /**
+     * Backs up a directory, which becomes the only entry of the snapshot's root.
+     *
+     * @param flags further flags of {@code restic backup}
+     */
+    public Saved backUp(Path source, String clusterId, String tag, Duration timeout, String... flags)
+            throws IOException, InterruptedException {
+        ProcessBuilder command = backupCommand(clusterId, tag)
+                .directory(Objects.requireNonNull(source.getParent()).toFile());
+        command.command().addAll(List.of(flags));
+        command.command().addAll(List.of("--", String.valueOf(source.getFileName())));
+        return save(command, timeout);
+    }
+
+    /** Backs up one file. */
+    public Saved backUp(String fileName, byte[] content, String clusterId, String tag)
+            throws IOException, InterruptedException {
+        ProcessBuilder command = backupCommand(clusterId, tag)
+                .redirectInput(write("input", content).toFile());
+        command.command().addAll(List.of("--stdin", "--stdin-filename", fileName));
+        return save(command, TRANSFER_TIMEOUT);
+    }
+
+    private ProcessBuilder backupCommand(String clusterId, String tag) {
+        return command(List.of("backup", "--json", "--host", ResticSnapshot.HOST_PREFIX + clusterId, "--tag", tag));
+    }
+
+    private Saved save(ProcessBuilder command, Duration timeout) throws IOException, InterruptedException {
+        return retryWhileLocked(timeout, left -> {
+            ResticProcess process = process();
+            String snapshot = process.run(command, left, Restic::readSnapshotId);
+            boolean complete = process.exitCode() == 0;
+            if (!snapshot.isEmpty()
+                    && (complete || (process.exitCode() == INCOMPLETE_SNAPSHOT && process.onlyVanishedFiles()))) {
+                return new Saved(snapshot, complete);
+            }
+            ResticException failure = process.failure();
+            if (!snapshot.isEmpty()) {
+                // restic saves a snapshot without the files that it could not read.
+                forget(List.of(snapshot));
+            }
+            throw failure;
+        });
+    }
+
+    private static String readSnapshotId(InputStream in) throws IOException {
+        String id = "";
+        BufferedReader reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8));
+        for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+            if (line.startsWith("{\"message_type\":\"summary\"")
+                    && JsonTree.read(line.getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> summary
+                    && summary.get("snapshot_id") instanceof String found) {
+                id = found;
+            }
+        }
+        return id;
+    }
+
+    /** Returns the sum of the file sizes in a snapshot. */
+    public long size(String snapshot) throws IOException, InterruptedException {
+        if (query(TRANSFER_TIMEOUT, "stats", "--no-lock", snapshot) instanceof Map<?, ?> stats) {
+            return Long.parseLong(String.valueOf(stats.get("total_size")));
+        }
+        throw new ResticException("restic printed no size for snapshot " + snapshot);
+    }
+
+    /** Restores and verifies a snapshot in an empty directory, and returns the directory that was backed up. */
+    public Path restore(String snapshot, Path target) throws IOException, InterruptedException {
+        List<String> arguments =
+                new ArrayList<>(List.of("restore", snapshot, "--verify", "--target", target.toString()));
+        byte[] help = read(OPEN_TIMEOUT, List.of("restore", "--help"), LISTING_BYTES_MAX);
+        if (new String(help, StandardCharsets.UTF_8).contains("--sparse")) {
+            arguments.add("--sparse");
+        }
+        run(TRANSFER_TIMEOUT, arguments);
+        try (Stream<Path> entries = Files.list(target)) {
+            List<Path> found = entries.limit(2).toList();
+            if (found.size() != 1 || !Files.isDirectory(found.getFirst(), LinkOption.NOFOLLOW_LINKS)) {
+                throw new ResticException("snapshot " + snapshot + " does not contain exactly one directory");
+            }
+            return found.getFirst();
+        }
+    }
+
+    /** Returns one file of a snapshot. */
+    public byte[] dump(String snapshot, String fileName, int bytesMax) throws IOException, InterruptedException {
+        return read(QUERY_TIMEOUT, List.of("dump", "--no-lock", snapshot, "/" + fileName), bytesMax);
+    }
+
+    /** Removes snapshots. Their data stays until the next {@link #applyRetention}. */
+    public void forget(List<String> snapshots) throws IOException, InterruptedException {
+        for (int start = 0; start < snapshots.size(); start += IDS_PER_COMMAND) {
+            List<String> arguments = new ArrayList<>(List.of("forget"));
+            arguments.addAll(snapshots.subList(start, Math.min(snapshots.size(), start + IDS_PER_COMMAND)));
+            run(QUERY_TIMEOUT, arguments);
+        }
+    }
+
+    /** Removes the snapshots of one cluster that its policy does not keep, for each tag, and frees their space. */
+    public void applyRetention(String clusterId, BackupSettings policy) throws IOException, InterruptedException {
+        run(
+                TRANSFER_TIMEOUT,
+                List.of(
+                        "forget",
+                        "--prune",
+                        "--host=" + ResticSnapshot.HOST_PREFIX + clusterId,
+                        "--group-by=tags",
+                        "--keep-last=" + policy.getKeepLast(),
+                        "--keep-daily=" + policy.getKeepDaily(),
+                        "--keep-weekly=" + policy.getKeepWeekly(),
+                        "--keep-monthly=" + policy.getKeepMonthly()));
+    }
+
+    private void run(Duration timeout, List<String> arguments) throws IOException, InterruptedException {
+        var _ = execute(timeout, arguments, in -> in.transferTo(OutputStream.nullOutputStream()));
+    }
+
+    private @Nullable Object query(Duration timeout, String... arguments) throws IOException, InterruptedException {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.add("--json");
+        return JsonTree.read(read(timeout, all, LISTING_BYTES_MAX));
+    }
+
+    private byte[] read(Duration timeout, List<String> arguments, int bytesMax)
+            throws IOException, InterruptedException {
+        return execute(timeout, arguments, in -> {
+            byte[] bytes = in.readNBytes(bytesMax);
+            if (in.read() >= 0) {
+                throw new IOException("it exceeds " + (bytesMax >> 20) + " MiB");
+            }
+            return bytes;
+        });
+    }
+
+    private <T> T execute(Duration timeout, List<String> arguments, ResticProcess.Output<T> output)
+            throws IOException, InterruptedException {
+        return retryWhileLocked(timeout, left -> {
+            ResticProcess process = process();
+            T result = process.run(command(arguments), left, output);
+            if (process.exitCode() != 0) {
+                throw process.failure();
+            }
+            return result;
+        });
+    }
+
+    private interface Attempt<T> {
+        T run(Duration timeLeft) throws IOException, InterruptedException;
+    }
+
+    /** Pruning excludes all other commands, and restic 0.14 does not wait for a lock. */
+    private <T> T retryWhileLocked(Duration timeout, Attempt<T> attempt) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        for (Duration spent = Duration.ZERO; ; spent = Duration.ofNanos(System.nanoTime() - start)) {
+            try {
+                return attempt.run(timeout.minus(spent));
+            } catch (ResticException e) {
+                if (!e.isLocked() || spent.compareTo(LOCK_TIMEOUT) > 0 || spent.compareTo(timeout.dividedBy(2)) > 0) {
+                    throw e;
+                }
+            }
+            // Removes only the locks of processes that are gone.
+            var _ = process().run(command(List.of("unlock")), OPEN_TIMEOUT, InputStream::readAllBytes);
+            Thread.sleep(LOCK_RETRY);
+        }
+    }
+
+    private ResticProcess process() {
+        return new ResticProcess(
+                Stream.of(repository.getPassword(), repository.getS3SecretAccessKey(), repository.getS3AccessKeyId())
+                        // A very short one would garble messages that do not contain it at all.
+                        .filter(secret -> secret.length() >= 6)
+                        .toList());
+    }
+
+    private ProcessBuilder command(List<String> arguments) {
+        List<String> words = new ArrayList<>(List.of("restic"));
+        words.addAll(options);
+        words.addAll(arguments);
+        ProcessBuilder command = new ProcessBuilder(words);
+        command.environment().keySet().removeIf(name -> name.matches("(RESTIC|AWS|MINIO)_.*|NOTIFY_SOCKET"));
+        command.environment().putAll(environment);
+        return command;
+    }
+
+    private static List<Map<?, ?>> objects(@Nullable Object json) {
+        List<Map<?, ?>> objects = new ArrayList<>();
+        if (json instanceof List<?> list) {
+            for (Object each : list) {
+                if (each instanceof Map<?, ?> object) {
+                    objects.add(object);
+                }
+            }
+        }
+        return objects;
+    }
+
+    /** Deletes the credential files. */
+    @Override
+    public void close() throws IOException {
+        AtomicFiles.deleteTree(directory);
+    }
+}

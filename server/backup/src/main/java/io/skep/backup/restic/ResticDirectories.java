@@ -1,0 +1,25 @@
+package io.skep.backup.restic;
+
+import io.skep.linux.AtomicFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * The directories of a node for its work with restic.
+ *
+ * @param credentials on a tmpfs; holds the credential files of running commands
+ * @param cache restic's cache of encrypted metadata
+ * @param staging on the data disk; holds the cluster registry's images on their way to or from the repository
+ */
+public record ResticDirectories(Path credentials, Path cache, Path staging) {
+    public static ResticDirectories of(Path dataRoot, Path execRoot) {
+        return new ResticDirectories(
+                execRoot.resolve("restic"), dataRoot.resolve("restic/cache"), dataRoot.resolve("restic/staging"));
+    }
+
+    /** Deletes what a daemon left behind when it was killed. */
+    public void clean() throws IOException {
+        AtomicFiles.deleteTree(credentials);
+        AtomicFiles.deleteTree(staging);
+    }
+}

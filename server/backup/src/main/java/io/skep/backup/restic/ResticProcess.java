@@ -1,0 +1,142 @@
+package io.skep.backup.restic;
+
+import io.skep.common.ControlCharacters;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** One run of restic. When {@link #run} returns or throws, the process and its children have ended. */
+final class ResticProcess {
+    private static final int ERROR_LINES_MAX = 4;
+    private static final int ERROR_CHARS_MAX = 250;
+    private static final Duration INTERRUPT_TIMEOUT = Duration.ofSeconds(2);
+
+    private final List<String> secrets;
+    private final Deque<String> errors = new ArrayDeque<>();
+    private boolean onlyVanishedFiles = true;
+    private int exitCode;
+
+    /** Reads restic's standard output to its end. */
+    @FunctionalInterface
+    interface Output<T> {
+        T read(InputStream in) throws IOException;
+    }
+
+    /** @param secrets texts to remove from error messages */
+    ResticProcess(List<String> secrets) {
+        this.secrets = secrets;
+    }
+
+    <T> T run(ProcessBuilder command, Duration timeout, Output<T> output) throws IOException, InterruptedException {
+        Process process;
+        try {
+            process = command.start();
+        } catch (IOException e) {
+            throw new IOException(
+                    "failed to run restic; install it with \"apt-get install restic\": " + e.getMessage(), e);
+        }
+        try {
+            process.getOutputStream().close();
+            FutureTask<T> result = new FutureTask<>(() -> output.read(process.getInputStream()));
+            // Platform threads, because a read from a pipe blocks its carrier.
+            Thread.ofPlatform().daemon().name("restic-output").start(result);
+            Thread errorReader = Thread.ofPlatform()
+                    .daemon()
+                    .name("restic-errors")
+                    .start(() -> readErrors(process.getErrorStream()));
+            T value = result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            if (!process.waitFor(Duration.ofMinutes(1))) {
+                throw new TimeoutException();
+            }
+            exitCode = process.exitValue();
+            var _ = errorReader.join(Duration.ofSeconds(5));
+            return value;
+        } catch (TimeoutException _) {
+            throw new ResticException("restic did not finish within " + timeout.toSeconds() + " s"
+                    + (errorText().isEmpty() ? "" : ": " + errorText()));
+        } catch (ExecutionException e) {
+            throw new IOException("failed to read restic's output: " + e.getMessage(), e);
+        } finally {
+            end(process);
+        }
+    }
+
+    /** SIGINT comes first, because it is the only signal on which restic removes its lock. */
+    private static void end(Process process) {
+        if (!process.isAlive()) {
+            return;
+        }
+        boolean interrupted = Thread.interrupted();
+        List<ProcessHandle> children = process.descendants().toList();
+        try {
+            new ProcessBuilder("sh", "-c", "kill -INT " + process.pid()).start().waitFor();
+            var _ = process.waitFor(INTERRUPT_TIMEOUT);
+        } catch (IOException _) {
+            // It is killed below.
+        } catch (InterruptedException _) {
+            interrupted = true;
+        }
+        process.destroyForcibly();
+        children.forEach(ProcessHandle::destroyForcibly);
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void readErrors(InputStream in) {
+        try (BufferedReader reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8))) {
+            for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+                addError(line.strip());
+            }
+        } catch (IOException _) {
+            // The process was killed.
+        }
+    }
+
+    private synchronized void addError(String line) {
+        if (line.isEmpty() || line.contains("at least one source file could not be read")) {
+            return;
+        }
+        // restic 0.14 prints only the errno of a file's error.
+        onlyVanishedFiles &= line.contains("no such file or directory") || line.contains("\"Err\":2}");
+        String text = line;
+        for (String secret : secrets) {
+            text = text.replace(secret, "(hidden)");
+        }
+        text = ControlCharacters.escape(text.length() > ERROR_CHARS_MAX ? text.substring(0, ERROR_CHARS_MAX) : text);
+        if (errors.size() == ERROR_LINES_MAX) {
+            // The first line usually has the cause, and the last ones have the outcome.
+            String first = errors.removeFirst();
+            errors.removeFirst();
+            errors.addFirst(first);
+        }
+        errors.addLast(text.replaceFirst("^Fatal: ", ""));
+    }
+
+    int exitCode() {
+        return exitCode;
+    }
+
+    /** Whether all errors were about files that were deleted while restic read their directory. */
+    synchronized boolean onlyVanishedFiles() {
+        return onlyVanishedFiles;
+    }
+
+    ResticException failure() {
+        return new ResticException("restic: " + (errorText().isEmpty() ? "exit code " + exitCode : errorText()));
+    }
+
+    private synchronized String errorText() {
+        return String.join(" ", errors);
+    }
+}

@@ -1,0 +1,29 @@
+package io.skep.backup.run;
+
+import io.skep.backup.state.StateBackup;
+import io.skep.store.ClusterState;
+import io.skep.wire.UpdateBackups;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** What backups need from the manager on which they run. Methods throw {@code CommandException} without a quorum. */
+public interface BackupCluster {
+    /** Returns a state that contains every acknowledged write. */
+    ClusterState read();
+
+    /** Returns this manager's latest state, without waiting. */
+    ClusterState localState();
+
+    /** Runs a command, and returns the ID in its result. */
+    String execute(UpdateBackups.Builder change);
+
+    /** Returns a backup of a state that was read from this manager. */
+    StateBackup backUp(ClusterState state);
+
+    /** Writes the registry images of a state to a directory, as an OCI image layout. */
+    void exportRegistry(ClusterState state, Path directory) throws IOException, InterruptedException;
+
+    /** Loads the registry images of a state from such a directory; returns the names of those that it lacks. */
+    List<String> importRegistry(ClusterState state, Path directory) throws IOException, InterruptedException;
+}

@@ -1,0 +1,156 @@
+package io.skep.backup.run;
+
+import com.google.protobuf.Timestamp;
+import io.skep.backup.restic.ResticSnapshot;
+import io.skep.common.NodeCondition;
+import io.skep.common.Times;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.VolumeJobs;
+import io.skep.store.ClusterState;
+import io.skep.wire.BackupOutcome;
+import io.skep.wire.BackupSettings;
+import io.skep.wire.Cluster;
+import io.skep.wire.ClusterBackups;
+import io.skep.wire.VolumeRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What a cluster backs up to its repository, when, and with which results. A pure function of the state and time. */
+public final class BackupStatus {
+    static final String VOLUME = "volume";
+    static final String RETENTION = "retention";
+
+    private static final Duration OVERDUE_MARGIN_MIN = Duration.ofMinutes(10);
+
+    private final ClusterState state;
+    private final ClusterBackups backups;
+    private final Instant now;
+
+    /**
+     * One step of a run.
+     *
+     * @param kind "volume", "registry", "state" or "retention"
+     * @param volume the volume's name; empty for the other kinds
+     * @param error why the last attempt failed; empty if it did not
+     */
+    public record Step(
+            String kind, String volume, @Nullable Instant lastSuccess, String error, boolean overdue, boolean running) {
+        public String name() {
+            return (kind + " " + volume).strip();
+        }
+
+        public boolean failed() {
+            return !error.isEmpty();
+        }
+    }
+
+    public BackupStatus(ClusterState state, Instant now) {
+        Cluster cluster = state.cluster();
+        this.state = state;
+        this.backups = cluster == null ? ClusterBackups.getDefaultInstance() : cluster.getBackups();
+        this.now = now;
+    }
+
+    /** Returns when the next scheduled run is due, which may have passed; null without a schedule. */
+    public @Nullable Instant nextRun() {
+        BackupSettings settings = backups.getSettings();
+        long interval = settings.getIntervalSeconds();
+        if (interval == 0) {
+            return null;
+        }
+        long since = pastSeconds(backups.getSince());
+        long after = Math.max(since, pastSeconds(backups.getLastRun())) - settings.getOffsetSeconds();
+        return Instant.ofEpochSecond((Math.floorDiv(after, interval) + 1) * interval + settings.getOffsetSeconds());
+    }
+
+    /** A time from a clock that was far ahead must not postpone backups. */
+    private long pastSeconds(Timestamp time) {
+        return Times.of(time).isAfter(now.plus(margin())) ? 0 : time.getSeconds();
+    }
+
+    private Duration margin() {
+        Duration half = Duration.ofSeconds(backups.getSettings().getIntervalSeconds() / 2);
+        return half.compareTo(OVERDUE_MARGIN_MIN) > 0 ? half : OVERDUE_MARGIN_MIN;
+    }
+
+    /** Returns the steps of a complete run, in order; none without a repository. Reads all services. */
+    public List<Step> steps() {
+        if (!backups.hasSettings()) {
+            return List.of();
+        }
+        List<Step> steps = new ArrayList<>();
+        state.volumes().values().stream()
+                .filter(new BackupLabels(state)::isScheduled)
+                .sorted(Comparator.comparing(VolumeRecord::getName))
+                .forEach(volume -> steps.add(step(volume)));
+        if (state.registryImages().size() > 0) {
+            steps.add(step(ResticSnapshot.REGISTRY));
+        }
+        steps.add(step(ResticSnapshot.STATE));
+        steps.add(step(RETENTION));
+        return steps;
+    }
+
+    private Step step(VolumeRecord volume) {
+        Instant success =
+                volume.hasLastBackup() ? Times.of(volume.getLastBackup().getAt()) : null;
+        return new Step(
+                VOLUME,
+                volume.getName(),
+                success,
+                volume.getBackupError(),
+                isOverdue(success != null ? success : Times.of(volume.getMeta().getCreatedAt())),
+                VolumeJobs.isActive(volume));
+    }
+
+    private Step step(String kind) {
+        BackupOutcome outcome = backups.getStepsOrDefault(kind, BackupOutcome.getDefaultInstance());
+        Instant success = outcome.hasSucceededAt() ? Times.of(outcome.getSucceededAt()) : null;
+        // A registry that has just got its first image has missed no run.
+        Instant last = success == null && kind.equals(ResticSnapshot.REGISTRY)
+                ? Times.of(backups.getLastRun())
+                : success == null ? Instant.EPOCH : success;
+        return new Step(kind, "", success, outcome.getError(), !kind.equals(RETENTION) && isOverdue(last), false);
+    }
+
+    private boolean isOverdue(Instant last) {
+        long interval = backups.getSettings().getIntervalSeconds();
+        long start = Math.max(last.getEpochSecond(), backups.getSince().getSeconds());
+        return interval > 0
+                && now.isAfter(Instant.ofEpochSecond(start + interval).plus(margin()));
+    }
+
+    /** Returns a condition for each step that failed or is overdue. */
+    public List<NodeCondition> conditions() {
+        return steps().stream()
+                .filter(step -> step.failed() || step.overdue())
+                .map(BackupStatus::condition)
+                .toList();
+    }
+
+    private static NodeCondition condition(Step step) {
+        String what = switch (step.kind()) {
+            case VOLUME -> "the backup of volume " + step.volume();
+            case RETENTION -> "the removal of old backups";
+            default -> "the backup of the cluster " + step.kind();
+        };
+        Instant success = step.lastSuccess();
+        return new NodeCondition(
+                NodeCondition.Type.BACKUP,
+                step.name(),
+                what
+                        + (step.failed() ? " failed: " + step.error() : " is overdue")
+                        + (success == null
+                                ? "; it has never succeeded"
+                                : "; it last succeeded at " + Instant.ofEpochSecond(success.getEpochSecond())),
+                "remove the cause, and run it again\n"
+                        + (step.volume().isEmpty()
+                                ? "skep backup run"
+                                : "skep backup run " + DisplayFormat.shellQuote(step.volume())));
+    }
+}

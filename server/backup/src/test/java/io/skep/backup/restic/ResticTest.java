@@ -1,0 +1,171 @@
+package io.skep.backup.restic;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpServer;
+import io.skep.backup.run.RepositorySetup;
+import io.skep.wire.BackupRepository;
+import io.skep.wire.BackupSettings;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the real restic. Its servers are on the loopback address. */
+final class ResticTest {
+    private static final String PASSWORD = "the repository's password";
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    @TempDir
+    Path root;
+
+    private ResticDirectories directories() {
+        return ResticDirectories.of(root.resolve("data"), root.resolve("exec root"));
+    }
+
+    private static BackupRepository.Builder repository(String location) {
+        return BackupRepository.newBuilder().setLocation(location).setPassword(PASSWORD);
+    }
+
+    private void generateKey(String name) throws Exception {
+        assertThat(new ProcessBuilder(
+                                "ssh-keygen",
+                                "-qt",
+                                "ed25519",
+                                "-N",
+                                "",
+                                "-f",
+                                root.resolve(name).toString())
+                        .start()
+                        .waitFor())
+                .isZero();
+    }
+
+    @Test
+    @Tag("privileged")
+    void backsUpAndRestoresOverSftp() throws Exception {
+        generateKey("client");
+        generateKey("host");
+        int port;
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = free.getLocalPort();
+        }
+        Path config = Files.writeString(root.resolve("sshd_config"), """
+                ListenAddress 127.0.0.1:%s
+                HostKey %s/host
+                AuthorizedKeysFile %s/client.pub
+                StrictModes no
+                UsePAM yes
+                PidFile none
+                Subsystem sftp internal-sftp
+                """.formatted(port, root, root));
+        Files.createDirectories(Path.of("/run/sshd"));
+        Process server = new ProcessBuilder("/usr/sbin/sshd", "-De", "-f", config.toString())
+                .redirectErrorStream(true)
+                .start();
+        try {
+            assertThat(server.inputReader().readLine()).contains("listening");
+            BackupRepository.Builder sftp = repository("sftp://root@127.0.0.1:" + port + "/" + root + "/repository")
+                    .setSshPrivateKey(Files.readString(root.resolve("client")));
+            String host = "[127.0.0.1]:" + port + " ";
+            RepositorySetup setup = new RepositorySetup(directories());
+            sftp.setSshKnownHosts(host + Files.readString(root.resolve("client.pub")));
+            assertThatThrownBy(() -> setup.prepare(sftp.build(), "")).isInstanceOf(ResticException.class);
+            assertThat(root.resolve("repository")).doesNotExist();
+
+            sftp.setSshKnownHosts(host + Files.readString(root.resolve("host.pub")));
+            ResticLocation.validate(sftp.build());
+            BackupRepository forNodes = setup.prepare(sftp.build(), "");
+            assertThat(forNodes.getPassword()).isNotEqualTo(PASSWORD);
+            roundTrip(forNodes);
+            assertThat(directories().credentials()).isEmptyDirectory();
+        } finally {
+            server.destroyForcibly().waitFor();
+        }
+    }
+
+    private void roundTrip(BackupRepository repository) throws Exception {
+        Path data = Files.createDirectories(root.resolve("volume/_data"));
+        Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx--x---"));
+        try (Restic restic = new Restic(repository, directories())) {
+            Files.writeString(data.resolve("file"), "old");
+            restic.backUp(data, "one", "volume=a", TIMEOUT);
+            restic.backUp(data, "two", "volume=a", TIMEOUT);
+            Files.writeString(data.resolve("file"), "newer");
+            String newest = restic.backUp(data, "one", "volume=a", TIMEOUT).snapshot();
+
+            restic.applyRetention(
+                    "one", BackupSettings.newBuilder().setKeepLast(1).build());
+
+            assertThat(restic.snapshots()).extracting(ResticSnapshot::clusterId).containsExactly("two", "one");
+            Path restored = restic.restore(newest, root.resolve("restored"));
+            assertThat(restored.resolve("file")).hasContent("newer");
+            assertThat(Files.getPosixFilePermissions(restored)).isEqualTo(Files.getPosixFilePermissions(data));
+        }
+    }
+
+    @Test
+    void s3CredentialsReachTheServerButNoProcessListOrError() throws Exception {
+        String secret = "s3/secret+#;key";
+        List<String> authorizations = new CopyOnWriteArrayList<>();
+        List<String> processes = new CopyOnWriteArrayList<>();
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            authorizations.add(exchange.getRequestHeaders().getFirst("Authorization"));
+            for (ProcessHandle child : ProcessHandle.current().children().toList()) {
+                for (String file : List.of("cmdline", "environ")) {
+                    processes.add(Files.readString(Path.of("/proc/" + child.pid(), file), ISO_8859_1));
+                }
+            }
+            byte[] body = "<Error><Code>InvalidAccessKeyId</Code><Message>no key ACCESSKEYID</Message></Error>"
+                    .getBytes(ISO_8859_1);
+            exchange.sendResponseHeaders(403, body.length);
+            exchange.getResponseBody().write(body);
+            exchange.close();
+        });
+        server.start();
+        BackupRepository s3 = repository(
+                        "s3:http://127.0.0.1:" + server.getAddress().getPort() + "/bucket")
+                .setS3AccessKeyId("ACCESSKEYID")
+                .setS3SecretAccessKey(secret)
+                .build();
+        try (Restic restic = new Restic(s3, directories())) {
+            assertThatThrownBy(restic::keyId).hasMessageContaining("no key (hidden)");
+        } finally {
+            server.stop(0);
+        }
+        assertThat(authorizations).isNotEmpty().allMatch(header -> header.contains("Credential=ACCESSKEYID/"));
+        assertThat(processes.toString()).contains("restic").doesNotContain(secret, PASSWORD, "ACCESSKEYID");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "relative/path",
+                "rclone:remote:path",
+                "sftp:-oProxyCommand=x:/path",
+                "sftp://user:hunter2@127.0.0.1//path",
+                "sftp:user:hunter2@127.0.0.1:/path",
+                "s3:https://key:hunter2@127.0.0.1/bucket",
+                "s3:https://127.0.0.1/without-keys",
+                "/line\nbreak"
+            })
+    void rejectsALocationWithoutRepeatingIt(String location) {
+        assertThatThrownBy(() -> ResticLocation.validate(repository(location).build()))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageNotContaining("hunter2");
+    }
+}

@@ -1,0 +1,115 @@
+package io.skep.task;
+
+import io.skep.common.EngineException;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.Containers;
+import io.skep.engine.record.ContainerStatus;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The containers that backups have paused. Each has a file from before its pause until after its end, so that a daemon
+ * that was killed in between unpauses it at its next start. Backups of several volumes may share a pause. Thread-safe.
+ */
+final class BackupPauses {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupPauses.class);
+
+    private final Supplier<Containers> containers;
+    private final Path directory;
+    private final Map<String, Integer> users = new HashMap<>();
+
+    /** The pause of some containers. */
+    interface Pause extends AutoCloseable {
+        @Override
+        void close();
+    }
+
+    /** @param directory on a file system that lasts as long as containers run, and no longer */
+    BackupPauses(Supplier<Containers> containers, Path directory) {
+        this.containers = containers;
+        this.directory = directory;
+    }
+
+    /** Unpauses the containers that an earlier daemon left paused. Waits for the engine to start if there are any. */
+    synchronized void recover() throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return;
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                String id = String.valueOf(file.getFileName());
+                if (!users.containsKey(id)) {
+                    LOG.info("backup: unpausing a container after an interrupted backup: container.id={}", id);
+                    unpause(id);
+                }
+            }
+        }
+    }
+
+    /** Pauses containers. One that its user has paused is left alone, also afterwards. */
+    synchronized Pause pause(List<Container> wanted) throws IOException {
+        List<String> held = new ArrayList<>();
+        boolean done = false;
+        try {
+            Files.createDirectories(directory);
+            for (Container container : wanted) {
+                boolean running = container.record().getState().getStatus() == ContainerStatus.RUNNING;
+                if (running || users.containsKey(container.id())) {
+                    held.add(container.id());
+                    users.merge(container.id(), 1, Integer::sum);
+                }
+                if (running) {
+                    Files.write(directory.resolve(container.id()), new byte[0]);
+                    uninterruptibly(container::pause);
+                }
+            }
+            done = true;
+            return () -> release(held);
+        } finally {
+            if (!done) {
+                release(held);
+            }
+        }
+    }
+
+    private synchronized void release(List<String> ids) {
+        for (String id : ids) {
+            if (users.computeIfPresent(id, (_, count) -> count == 1 ? null : count - 1) == null) {
+                uninterruptibly(() -> unpause(id));
+            }
+        }
+    }
+
+    /** A backup is cancelled by an interrupt, which would abandon a call to containerd with an unknown outcome. */
+    private static void uninterruptibly(Runnable action) {
+        try {
+            CompletableFuture.runAsync(action, Thread.ofVirtual()::start).join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+
+    private void unpause(String id) {
+        try {
+            for (Container container : containers.get().all()) {
+                if (container.id().equals(id) && container.record().getState().getStatus() == ContainerStatus.PAUSED) {
+                    container.unpause();
+                }
+            }
+            Files.deleteIfExists(directory.resolve(id));
+        } catch (EngineException | IOException e) {
+            LOG.error("backup: failed to unpause a container; run \"docker unpause {}\": {}", id, e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.skep.task;
+
+import io.skep.common.OutputStreamKind;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.Exec;
+import io.skep.engine.container.Execs;
+import io.skep.engine.container.ProcessOutput;
+import io.skep.engine.container.VolumeUsers;
+import io.skep.engine.record.ExecConfig;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Runs a service's dump command in one of its containers, and keeps the end of its standard error. */
+final class DumpCommand implements ProcessOutput.Listener {
+    private static final int TIMEOUT_HOURS = 6;
+    private static final int ERROR_CHARS_MAX = 300;
+
+    private final StringBuilder errors = new StringBuilder();
+    private final CountDownLatch ended = new CountDownLatch(1);
+
+    private DumpCommand() {}
+
+    /**
+     * Runs a command with the container's shell and user.
+     *
+     * @throws IOException unless it exits with 0
+     */
+    static void run(Execs execs, Container container, String command) throws IOException, InterruptedException {
+        Exec exec = execs.create(
+                container,
+                ExecConfig.newBuilder()
+                        .addAllCmd(List.of("/bin/sh", "-c", command))
+                        .setAttachStderr(true)
+                        .build());
+        DumpCommand output = new DumpCommand();
+        var _ = exec.listen(output);
+        String subject = "the dump command in container " + VolumeUsers.name(container.record());
+        try {
+            exec.start(0, 0);
+            int code = exec.exit().get(TIMEOUT_HOURS, TimeUnit.HOURS);
+            if (code != 0) {
+                var _ = output.ended.await(1, TimeUnit.SECONDS);
+                throw new IOException(subject + " exited with " + code + output.errorText());
+            }
+        } catch (TimeoutException e) {
+            throw new IOException(subject + " did not finish within " + TIMEOUT_HOURS + " hours", e);
+        } catch (ExecutionException e) {
+            throw new IOException(subject + " failed: " + e.getMessage(), e);
+        } finally {
+            if (exec.isRunning()) {
+                Thread.ofVirtual().start(exec::hangUp);
+            }
+        }
+    }
+
+    private synchronized String errorText() {
+        String text = errors.toString().strip().replaceAll("\\s+", " ");
+        return text.isEmpty() ? "" : ": " + text;
+    }
+
+    @Override
+    public synchronized void bytes(OutputStreamKind stream, byte[] bytes, int length) {
+        if (stream == OutputStreamKind.STDERR) {
+            errors.append(new String(bytes, 0, length, StandardCharsets.UTF_8));
+            errors.delete(0, Math.max(0, errors.length() - ERROR_CHARS_MAX));
+        }
+    }
+
+    @Override
+    public void end() {
+        ended.countDown();
+    }
+}

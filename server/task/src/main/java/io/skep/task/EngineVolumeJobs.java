@@ -1,0 +1,58 @@
+package io.skep.task;
+
+import io.skep.agent.exec.VolumeOperator;
+import io.skep.backup.restic.ResticDirectories;
+import io.skep.engine.container.Containers;
+import io.skep.engine.container.Execs;
+import io.skep.engine.container.VolumeUsers;
+import io.skep.engine.volume.Volumes;
+import io.skep.wire.VolumeOperation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates the workers that back up and restore this node's volumes. */
+final class EngineVolumeJobs {
+    private static final Logger LOG = LoggerFactory.getLogger(EngineVolumeJobs.class);
+
+    private final Supplier<Containers> containers;
+    private final Supplier<Volumes> volumes;
+    private final Supplier<Execs> execs;
+    private final ResticDirectories directories;
+    private final BackupPauses pauses;
+
+    /** Also ends the pauses that a killed daemon left, without waiting for a manager. */
+    EngineVolumeJobs(
+            Supplier<Containers> containers,
+            Supplier<Volumes> volumes,
+            Supplier<Execs> execs,
+            Path dataRoot,
+            Path execRoot) {
+        this.containers = containers;
+        this.volumes = volumes;
+        this.execs = execs;
+        this.directories = ResticDirectories.of(dataRoot, execRoot);
+        this.pauses = new BackupPauses(containers, execRoot.resolve("paused-for-backup"));
+        Thread.ofVirtual().name("backup-recovery").start(this::recover);
+    }
+
+    private void recover() {
+        try {
+            pauses.recover();
+        } catch (IOException e) {
+            LOG.error("backup: failed to find the containers that were paused for a backup: {}", e.getMessage());
+        }
+    }
+
+    VolumeWorker worker(VolumeOperation operation, VolumeOperator.Context context, TaskVolumes claims) {
+        return new VolumeJobWorker(
+                operation,
+                context,
+                directories,
+                operation.getJob().getJob().getRestore()
+                        ? new VolumeRestorer(volumes, () -> new VolumeUsers(containers.get(), volumes.get()))
+                        : new VolumeSaver(containers, volumes, execs, claims, pauses));
+    }
+}

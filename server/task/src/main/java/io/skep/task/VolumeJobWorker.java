@@ -1,0 +1,77 @@
+package io.skep.task;
+
+import io.skep.agent.exec.TaskFailure;
+import io.skep.agent.exec.VolumeOperator;
+import io.skep.backup.restic.Restic;
+import io.skep.backup.restic.ResticDirectories;
+import io.skep.backup.restic.ResticException;
+import io.skep.backup.restic.ResticLocation;
+import io.skep.wire.VolumeJob;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
+import java.io.IOException;
+import java.util.concurrent.CountDownLatch;
+
+/** Runs the backup or restore of a volume: opens the repository, and has the leader stop the tasks when asked to. */
+final class VolumeJobWorker implements VolumeWorker {
+    private final VolumeOperation operation;
+    private final VolumeOperator.Context context;
+    private final ResticDirectories directories;
+    private final Job job;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private String snapshot = "";
+
+    /** The work itself. */
+    interface Job {
+        /** Returns the ID of the snapshot that it created or restored. */
+        String run(VolumeOperation operation, Restic restic, TaskStopper tasks)
+                throws IOException, TaskFailure, InterruptedException;
+    }
+
+    /** Stops the volume's tasks on all nodes, until the job has ended. */
+    interface TaskStopper {
+        void stop() throws InterruptedException;
+    }
+
+    VolumeJobWorker(VolumeOperation operation, VolumeOperator.Context context, ResticDirectories directories, Job job) {
+        this.operation = operation;
+        this.context = context;
+        this.directories = directories;
+        this.job = job;
+        update(operation);
+    }
+
+    @Override
+    public void run() throws IOException, TaskFailure, InterruptedException {
+        String location = operation.getJob().getRepository().getLocation();
+        try (Restic restic = new Restic(operation.getJob().getRepository(), directories)) {
+            snapshot = job.run(operation, restic, this::stopTasks);
+        } catch (ResticException e) {
+            if (e.isRepositoryMissing() && ResticLocation.isDirectory(location)) {
+                throw new IOException(
+                        "there is no restic repository in " + location
+                                + "; mount that directory on every node, or use SFTP or S3",
+                        e);
+            }
+            throw e;
+        }
+    }
+
+    private void stopTasks() throws InterruptedException {
+        var _ = context.report(
+                VolumeReport.newBuilder().setState(VolumeReport.State.READY).build());
+        stopped.await();
+    }
+
+    @Override
+    public void update(VolumeOperation next) {
+        if (next.getJob().getJob().getPhase() == VolumeJob.Phase.FINISHING) {
+            stopped.countDown();
+        }
+    }
+
+    @Override
+    public String snapshot() {
+        return snapshot;
+    }
+}

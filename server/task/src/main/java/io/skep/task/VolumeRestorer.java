@@ -1,0 +1,139 @@
+package io.skep.task;
+
+import io.skep.backup.restic.Restic;
+import io.skep.control.model.DisplayFormat;
+import io.skep.engine.container.VolumeUsers;
+import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.record.CreateVolume;
+import io.skep.engine.record.Volume;
+import io.skep.engine.volume.VolumeGeneration;
+import io.skep.engine.volume.VolumeStaging;
+import io.skep.engine.volume.Volumes;
+import io.skep.linux.AtomicFiles;
+import io.skep.linux.DiskSync;
+import io.skep.linux.PathExchange;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeRecord;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Restores a volume on this node. The snapshot is downloaded and verified while the tasks run; they stop only for the
+ * rename. Data that the node had before is kept, under the volume's name with {@code .replaced-TIME}.
+ */
+final class VolumeRestorer implements VolumeJobWorker.Job {
+    private static final DateTimeFormatter SUFFIX =
+            DateTimeFormatter.ofPattern("'.replaced-'uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
+    private static final int KEPT_NAME_LENGTH_MAX = 200;
+
+    private final Supplier<Volumes> volumes;
+    private final Supplier<VolumeUsers> users;
+
+    VolumeRestorer(Supplier<Volumes> volumes, Supplier<VolumeUsers> users) {
+        this.volumes = volumes;
+        this.users = users;
+    }
+
+    @Override
+    public String run(VolumeOperation operation, Restic restic, VolumeJobWorker.TaskStopper tasks)
+            throws IOException, InterruptedException {
+        String name = operation.getVolumes(0).getName();
+        String snapshot = operation.getJob().getJob().getSnapshot();
+        CreateVolume request = CreateVolume.newBuilder()
+                .setName(name)
+                .putAllLabels(operation.getJob().getLabelsMap())
+                .build();
+        if (operation.getVolumes(0).getKind() == VolumeRecord.Kind.SHARED) {
+            restoreShared(request, restic, snapshot, tasks);
+            return snapshot;
+        }
+        VolumeStaging staging = volumes.get().staging();
+        Path staged = download(
+                restic, snapshot, staging.open(operation.getId(), Set.of(name)).resolve("download"));
+        stop(tasks, name);
+        Volume existing = volumes.get().all().stream()
+                .filter(volume -> volume.getName().equals(name))
+                .findAny()
+                .orElse(null);
+        if (existing == null) {
+            var _ = staging.install(staged, request);
+            return snapshot;
+        }
+        if (!VolumeGeneration.appliesTo(existing)) {
+            throw new IOException("its volume " + name + " has a driver or a device; remove that volume first");
+        }
+        String keptName =
+                name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + SUFFIX.format(Instant.now());
+        Volume kept = staging.install(
+                staged, CreateVolume.newBuilder().setName(keptName).build());
+        PathExchange.exchange(Path.of(existing.getMountpoint()), Path.of(kept.getMountpoint()));
+        DiskSync.fileSystem(Path.of(existing.getMountpoint()));
+        return snapshot;
+    }
+
+    /** A writer on a node that is cut off keeps the former directory, so it cannot damage the restored one. */
+    private void restoreShared(CreateVolume request, Restic restic, String snapshot, VolumeJobWorker.TaskStopper tasks)
+            throws IOException, InterruptedException {
+        Volume volume = volumes.get().create(request);
+        if (VolumeGeneration.appliesTo(volume)) {
+            throw new IOException(
+                    "it has a local volume " + volume.getName() + ", not the shared one; remove that first");
+        }
+        Path data = Path.of(volume.getMountpoint());
+        Path directory = data.resolveSibling(".restore");
+        try {
+            Path staged = download(restic, snapshot, directory);
+            stop(tasks, volume.getName());
+            // Network file systems cannot exchange two directories.
+            if (Files.exists(data)) {
+                Files.move(
+                        data,
+                        data.resolveSibling(data.getFileName() + SUFFIX.format(Instant.now())),
+                        StandardCopyOption.ATOMIC_MOVE);
+            }
+            Files.move(staged, data, StandardCopyOption.ATOMIC_MOVE);
+            DiskSync.fileSystem(data);
+        } finally {
+            AtomicFiles.deleteTree(directory);
+        }
+    }
+
+    private static Path download(Restic restic, String snapshot, Path directory)
+            throws IOException, InterruptedException {
+        AtomicFiles.deleteTree(directory);
+        Files.createDirectories(directory);
+        long needed = restic.size(snapshot);
+        long free = Files.getFileStore(directory).getUsableSpace();
+        if (needed > free) {
+            throw new IOException("the backup needs " + DisplayFormat.bytes(needed) + ", and only "
+                    + DisplayFormat.bytes(free) + " are free; free some space, or choose another node with --to");
+        }
+        Path staged = restic.restore(snapshot, directory);
+        DiskSync.fileSystem(directory);
+        return staged;
+    }
+
+    /** The first check spares the tasks a restart that would be of no use. */
+    private void stop(VolumeJobWorker.TaskStopper tasks, String name) throws IOException, InterruptedException {
+        requireNone(users.get().running(name, _ -> true).stream()
+                .filter(container -> !VolumeUsers.isTask(container))
+                .toList());
+        tasks.stop();
+        requireNone(users.get().running(name, _ -> true));
+    }
+
+    private static void requireNone(List<ContainerRecord> running) throws IOException {
+        if (!running.isEmpty()) {
+            throw new IOException(
+                    "container " + VolumeUsers.name(running.getFirst()) + " uses the volume; stop it, and try again");
+        }
+    }
+}

@@ -44,6 +44,7 @@ public final class Main implements Runnable {
                 .addSubcommand(AccessCommand.commandLine(terminal))
                 .addSubcommand(BackupCommand.commandLine(terminal))
                 .addSubcommand(CertsCommand.commandLine(terminal))
+                .addSubcommand(ClusterCommand.commandLine(raw))
                 .addSubcommand(new CompletionCommand(terminal))
                 .addSubcommand(ConfigCommand.commandLine(terminal))
                 .addSubcommand(new DoctorCommand(terminal))

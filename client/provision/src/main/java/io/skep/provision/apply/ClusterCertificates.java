@@ -1,0 +1,177 @@
+package io.skep.provision.apply;
+
+import com.google.protobuf.ByteString;
+import io.skep.certs.CredentialException;
+import io.skep.certs.api.CertificateDirectory;
+import io.skep.certs.api.CertificateDirectory.Entry;
+import io.skep.certs.api.CertificateDirectory.Kind;
+import io.skep.certs.api.CertificateOptions;
+import io.skep.certs.api.HostAddress;
+import io.skep.certs.x509.Certificates;
+import io.skep.common.Digests;
+import io.skep.provision.host.DaemonFiles;
+import io.skep.provision.plan.DaemonSettings;
+import io.skep.provision.plan.HostPlan;
+import io.skep.provision.plan.LocalState.ServerCertificate;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.PublicKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** A cluster's API certificates, in a directory that {@code skep certs} can use too. The CA's key stays there. */
+public final class ClusterCertificates {
+    private static final Duration RENEW_WITHIN = Duration.ofDays(90);
+    private static final String CLIENT = "cluster-admin";
+    private static final CertificateOptions OPTIONS = new CertificateOptions(
+            false, CertificateOptions.DEFAULT_VALIDITY, DaemonSettings.API_PORT, "/etc/skep/certs", true);
+
+    private final Path directory;
+    private final CertificateDirectory.PassphraseSource passphrases;
+    private final InstantSource clock;
+    private boolean renewAll;
+
+    /** Creates the store. With {@code renewAll}, every certificate is due until {@link #issue} has run. */
+    public ClusterCertificates(
+            Path directory, CertificateDirectory.PassphraseSource passphrases, InstantSource clock, boolean renewAll) {
+        this.directory = directory;
+        this.passphrases = passphrases;
+        this.clock = clock;
+        this.renewAll = renewAll;
+    }
+
+    private boolean exists() {
+        return Files.exists(directory.resolve("ca.pem"));
+    }
+
+    private List<Entry> entries() throws IOException {
+        try {
+            return exists() ? CertificateDirectory.open(directory, passphrases).list() : List.of();
+        } catch (CredentialException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private boolean isDue(Entry entry) {
+        return (renewAll && entry.kind() != Kind.AUTHORITY)
+                || entry.notAfter().isBefore(clock.instant().plus(RENEW_WITHIN));
+    }
+
+    /** Returns whether a PEM text has a certificate with the CA's key, which a renewal keeps. */
+    boolean isOwnCa(String pem) {
+        try {
+            PublicKey own = Certificates.parse(ByteString.copyFromUtf8(read(directory, "ca.pem")), "ca.pem")
+                    .getFirst()
+                    .getPublicKey();
+            return Certificates.parse(ByteString.copyFromUtf8(pem), "tlscacert").stream()
+                    .anyMatch(ca -> ca.getPublicKey().equals(own));
+        } catch (IOException | CredentialException e) {
+            return false;
+        }
+    }
+
+    /** Returns the server certificates that need no renewal. */
+    Map<String, ServerCertificate> current() throws IOException {
+        Map<String, ServerCertificate> current = new HashMap<>();
+        for (Entry entry : entries()) {
+            if (entry.kind() == Kind.SERVER && !isDue(entry)) {
+                Path machine = machine(entry.name());
+                String files =
+                        read(machine, "ca.pem") + read(machine, "server-cert.pem") + read(machine, "server-key.pem");
+                String digest =
+                        HexFormat.of().formatHex(Digests.sha256().digest(files.getBytes(StandardCharsets.UTF_8)));
+                current.put(entry.name(), new ServerCertificate(Set.copyOf(entry.addresses()), digest));
+            }
+        }
+        return current;
+    }
+
+    /** Returns whether the administrator's client certificate exists and needs no renewal. */
+    boolean hasClient() throws IOException {
+        return entries().stream()
+                .anyMatch(entry -> entry.kind() == Kind.CLIENT && entry.name().equals(CLIENT) && !isDue(entry));
+    }
+
+    /** Returns the directory of the administrator's client certificate, with Docker's file names. */
+    Path client() {
+        return directory.resolve("clients").resolve(CLIENT);
+    }
+
+    /** Creates or renews the CA, the client certificate and the hosts' certificates, as far as they need it. */
+    void issue(List<HostPlan> hosts) throws IOException {
+        Instant now = clock.instant();
+        try {
+            Path key = directory.resolve("ca-key.pem");
+            if (!exists() && Files.exists(key) && !Files.exists(directory.resolve("machines"))) {
+                // An interrupted run wrote the key, and nothing was signed with it.
+                Files.move(key, directory.resolve("ca-key.unused-" + now.getEpochSecond() + ".pem"));
+            }
+            CertificateDirectory authority = exists()
+                    ? CertificateDirectory.open(directory, passphrases)
+                    : CertificateDirectory.create(directory, false, CertificateDirectory.CA_VALIDITY, null, now);
+            List<Entry> entries = authority.list();
+            if (isDue(entries.getFirst())) {
+                authority.renew(List.of(CertificateDirectory.CA_NAME), Duration.ZERO, false, null, now);
+            }
+            Map<String, ServerCertificate> current = current();
+            for (HostPlan host : hosts) {
+                String name = host.facts().machine().safeName();
+                ServerCertificate certificate = current.get(name);
+                if (certificate == null || !certificate.addresses().containsAll(host.certificateNames())) {
+                    authority.addServer(name, addresses(host, entries), OPTIONS, now);
+                }
+            }
+            if (!hasClient() && !hosts.isEmpty()) {
+                authority.addClient(CLIENT, List.of(hosts.getFirst().address()), OPTIONS, now);
+            }
+            renewAll = false;
+        } catch (CredentialException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** DNS names that {@code skep certs} has put into the previous certificate stay. */
+    private static List<HostAddress> addresses(HostPlan host, List<Entry> entries) throws CredentialException {
+        Set<String> names = new LinkedHashSet<>(host.certificateNames());
+        entries.stream()
+                .filter(entry -> entry.kind() == Kind.SERVER
+                        && entry.name().equals(host.facts().machine().safeName()))
+                .flatMap(entry -> entry.addresses().stream())
+                .filter(name -> !name.matches("[0-9.]+|.*:.*"))
+                .forEach(names::add);
+        List<HostAddress> addresses = new ArrayList<>();
+        for (String name : names) {
+            addresses.add(HostAddress.parse(name));
+        }
+        return addresses;
+    }
+
+    /** Returns the files of a host whose certificate has been issued. */
+    DaemonFiles files(HostPlan host) throws IOException {
+        Path machine = machine(host.facts().machine().safeName());
+        return new DaemonFiles(
+                host.settings().values(),
+                host.settings().managed(),
+                read(machine, "ca.pem"),
+                read(machine, "server-cert.pem"),
+                read(machine, "server-key.pem"));
+    }
+
+    private Path machine(String name) {
+        return directory.resolve("machines").resolve(name);
+    }
+
+    private static String read(Path parent, String name) throws IOException {
+        return Files.readString(parent.resolve(name));
+    }
+}

@@ -1,0 +1,85 @@
+package io.skep.provision.apply;
+
+import io.skep.backup.age.AgeFile;
+import io.skep.backup.age.AgePrivateKey;
+import io.skep.certs.PrivateFiles;
+import io.skep.certs.TextDecoder;
+import io.skep.provision.host.SkepHost;
+import io.skep.provision.plan.HostPlan;
+import io.skep.provision.ssh.RemoteApi;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+
+/** The directory on this computer with a cluster's secrets, which {@code cluster.yaml} must not hold. */
+public record ClusterDirectory(Path path) {
+    public Path certificates() {
+        return path.resolve("certs");
+    }
+
+    /** Keeps other commands from changing the cluster until the result is closed. */
+    public Closeable lock() throws IOException {
+        PrivateFiles.createDirectory(path);
+        FileChannel channel =
+                FileChannel.open(path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        if (channel.tryLock() == null) {
+            channel.close();
+            throw new IOException("another skep cluster command is changing this cluster; wait until it ends");
+        }
+        return channel;
+    }
+
+    /** Returns the file with the password of the backup repository, which is generated on first use. */
+    Path repositoryPassword() throws IOException {
+        byte[] random = new byte[24];
+        new SecureRandom().nextBytes(random);
+        return secret("restic-password", HexFormat.of().formatHex(random) + "\n");
+    }
+
+    /** Writes an encrypted backup of the cluster state from a manager, and returns its file. */
+    Path backUp(SkepHost manager, HostPlan plan, Instant now) throws IOException {
+        Path keyFile = secret("backup-key.txt", AgePrivateKey.generate().fileText());
+        AgePrivateKey key = AgePrivateKey.parseFile(TextDecoder.decode(Files.readAllBytes(keyFile)))
+                .getFirst();
+        String name = "before-upgrade-"
+                + now.truncatedTo(ChronoUnit.SECONDS).toString().replaceAll("[-:]", "");
+        byte[] encrypted;
+        try {
+            encrypted = manager.api()
+                    .download(
+                            "/skep/backup/state",
+                            Map.of("Recipients", List.of(key.publicKey().text())));
+            if (new AgeFile(encrypted).decrypt(List.of(key)) == null) {
+                throw new IOException("the manager encrypted the backup to another key");
+            }
+        } catch (RemoteApi.RejectedException e) {
+            if (e.status() != 404) {
+                throw e;
+            }
+            encrypted = AgeFile.encrypt(manager.copyState(plan.facts()), List.of(key.publicKey()));
+            name += "-" + plan.facts().machine().safeName() + ".tar.gz";
+        }
+        PrivateFiles.createDirectory(path.resolve("backups"));
+        Path file = path.resolve("backups").resolve(name + ".age");
+        PrivateFiles.write(file, encrypted, PrivateFiles.Readers.OWNER);
+        return file;
+    }
+
+    private Path secret(String name, String initial) throws IOException {
+        Path file = path.resolve(name);
+        if (!Files.exists(file)) {
+            PrivateFiles.write(file, initial.getBytes(StandardCharsets.UTF_8), PrivateFiles.Readers.OWNER);
+        }
+        return file;
+    }
+}

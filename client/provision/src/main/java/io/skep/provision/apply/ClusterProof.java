@@ -1,0 +1,227 @@
+package io.skep.provision.apply;
+
+import io.skep.common.JsonTree;
+import io.skep.provision.plan.HostPlan;
+import io.skep.provision.ssh.JsonView;
+import io.skep.provision.ssh.RemoteApi;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+import org.apache.commons.compress.archivers.tar.TarConstants;
+
+/**
+ * Proves that every Linux node runs a task and carries traffic. Each node gets a service with one task. The nodes form
+ * a ring: a host connects to the next node's published port at its own address (the routing mesh), and the task there
+ * asks the task after it by name (DNS and the overlay network).
+ *
+ * <p>No registry is needed. The image has only symbolic links, and the task runs the host's own bash and
+ * systemd-socket-activate from read-only mounts, as an unprivileged user.
+ */
+final class ClusterProof {
+    private static final String LABEL = "io.skep.cluster.probe";
+    private static final String IMAGE = "skep-cluster-probe:1";
+    private static final String FILTER = "?filters=" + RemoteApi.escape("{\"label\":[\"" + LABEL + "\"]}");
+    private static final int PORT = 8080;
+
+    private static final String SERVE =
+            "read -t 3 -r request; printf '%s ' \"$NODE\";" + " [ \"$request\" = relay ] && exec 3<>\"/dev/tcp/$NEXT/"
+                    + PORT + "\" && echo name >&3 && read -t 3 -r next <&3; echo \"$next\"";
+
+    private final ClusterHosts hosts;
+    private final ProvisionProgress progress;
+    private final Duration timeout;
+    private final String name = "skep-probe-" + UUID.randomUUID().toString().substring(0, 8);
+
+    ClusterProof(ClusterHosts hosts, ProvisionProgress progress, Duration timeout) {
+        this.hosts = hosts;
+        this.progress = progress;
+        this.timeout = timeout;
+    }
+
+    /** Tests the hosts, and leaves out those that fail. */
+    void run(List<HostPlan> all) throws IOException {
+        RemoteApi manager = hosts.manager().api();
+        removeProbes(manager);
+        Map<HostPlan, String> images = new ConcurrentHashMap<>();
+        leaveOut(HostTasks.parallel(all, host -> {
+            String id = host.facts().nodeId();
+            HostTasks.await(
+                    timeout,
+                    () -> !id.isEmpty() && hosts.manager().node(id).isHealthy()
+                            ? ""
+                            : "the node is not ready; see skep why "
+                                    + host.facts().machine().hostname());
+            if (host.facts().machine().windows()
+                    || !host.settings().runsContainers()
+                    || !hosts.manager().node(id).active()) {
+                progress.status(host.host().name(), "ready; not tested, as it runs no Linux tasks");
+            } else {
+                progress.status(host.host().name(), "starting a test task");
+                images.put(host, image(hosts.driver(host.host()).api()));
+            }
+        }));
+        List<HostPlan> ring = all.stream().filter(images::containsKey).toList();
+        if (ring.isEmpty()) {
+            return;
+        }
+        try {
+            manager.post("/networks/create", Map.of("Name", name, "Driver", "overlay", "Labels", Map.of(LABEL, "")));
+            List<Integer> ports = new ArrayList<>();
+            for (int i = 0; i < ring.size(); i++) {
+                manager.post("/services/create", service(ring, i, images.getOrDefault(ring.get(i), IMAGE)));
+                ports.add((int) manager.get("/services/" + name + "-" + i).list("Endpoint", "Ports").stream()
+                        .mapToLong(port -> port.number("PublishedPort"))
+                        .findFirst()
+                        .orElse(0));
+            }
+            Map<HostPlan, String> notRunning = HostTasks.parallel(ring, host -> awaitTask(manager, ring.indexOf(host)));
+            leaveOut(
+                    notRunning.isEmpty()
+                            ? HostTasks.parallel(ring, host -> probe(ring, ports, ring.indexOf(host)))
+                            : notRunning);
+        } finally {
+            removeProbes(manager);
+        }
+    }
+
+    private void leaveOut(Map<HostPlan, String> failures) {
+        failures.forEach((host, reason) -> hosts.leaveOut(host.host(), reason));
+    }
+
+    private void awaitTask(RemoteApi manager, int index) throws IOException {
+        String path = "/tasks?filters=" + RemoteApi.escape("{\"service\":[\"" + name + "-" + index + "\"]}");
+        HostTasks.await(timeout, () -> {
+            String reason = "the test task is not running";
+            for (JsonView task : manager.get(path).list()) {
+                if (task.text("Status", "State").equals("running")) {
+                    return "";
+                }
+                if (!task.text("Status", "Err").isEmpty()) {
+                    reason = "the test task is not running: " + task.text("Status", "Err");
+                }
+            }
+            return reason;
+        });
+    }
+
+    private void probe(List<HostPlan> ring, List<Integer> ports, int index) throws IOException {
+        HostPlan host = ring.get(index);
+        int next = (index + 1) % ring.size();
+        int last = (index + 2) % ring.size();
+        // Behind NAT, the advertised address is not the host's.
+        String address = host.facts().machine().owns(host.address())
+                ? host.address()
+                : host.facts().machine().sshAddress();
+        progress.status(host.host().name(), "testing the routing mesh and the overlay network");
+        HostTasks.await(timeout, () -> {
+            String response = hosts.driver(host.host()).request(address, ports.get(next), "relay");
+            if (response.equals(next + " " + last)) {
+                return "";
+            }
+            return (response.startsWith(Integer.toString(next))
+                            ? "the overlay network carries no traffic from "
+                                    + ring.get(next).host().name() + " to "
+                                    + ring.get(last).host().name()
+                            : "the routing mesh does not reach the task on "
+                                    + ring.get(next).host().name())
+                    + "; run skep net check there";
+        });
+        progress.status(host.host().name(), "ready: runs tasks; overlay network and routing mesh work");
+    }
+
+    private Map<String, Object> service(List<HostPlan> ring, int index, String image) {
+        List<Map<String, Object>> mounts = new ArrayList<>();
+        for (String directory : List.of("/usr", "/lib", "/bin")) {
+            mounts.add(Map.of("Type", "bind", "Source", directory, "Target", directory, "ReadOnly", true));
+        }
+        Map<String, Object> container = Map.of(
+                "Image",
+                image,
+                "Command",
+                List.of(
+                        "/usr/bin/systemd-socket-activate",
+                        "--listen=0.0.0.0:" + PORT,
+                        "--accept",
+                        "--inetd",
+                        "--setenv=NODE=" + index,
+                        "--setenv=NEXT=" + name + "-" + (index + 1) % ring.size(),
+                        "/bin/bash",
+                        "--norc",
+                        "-c",
+                        SERVE),
+                "User",
+                "65534:65534",
+                "StopSignal",
+                "SIGKILL",
+                "Mounts",
+                mounts);
+        return Map.of(
+                "Name", name + "-" + index,
+                "Labels", Map.of(LABEL, ""),
+                "TaskTemplate",
+                        Map.of(
+                                "ContainerSpec", container,
+                                "LogDriver", Map.of("Name", "none"),
+                                "Networks", List.of(Map.of("Target", name)),
+                                "Placement",
+                                        Map.of(
+                                                "Constraints",
+                                                List.of("node.id=="
+                                                        + ring.get(index)
+                                                                .facts()
+                                                                .nodeId()))),
+                "EndpointSpec", Map.of("Ports", List.of(Map.of("Protocol", "tcp", "TargetPort", PORT))));
+    }
+
+    /** Returns the ID of the node's test image. A task with an ID for its image asks no registry. */
+    private static String image(RemoteApi api) throws IOException {
+        String path = "/images/" + IMAGE + "/json";
+        if (api.find(path).value() == null) {
+            ByteArrayOutputStream layer = new ByteArrayOutputStream();
+            try (TarArchiveOutputStream tar = new TarArchiveOutputStream(layer)) {
+                // The dynamic linker of x64 is in /lib64, which ARM64 may not have to mount.
+                TarArchiveEntry directory = new TarArchiveEntry("lib64", TarConstants.LF_SYMLINK);
+                directory.setLinkName("usr/lib64");
+                tar.putArchiveEntry(directory);
+                tar.closeArchiveEntry();
+            }
+            byte[] output = api.send(
+                    "POST",
+                    "/images/create?fromSrc=-&repo=" + IMAGE.replace(":", "&tag="),
+                    "application/x-tar",
+                    layer.toByteArray(),
+                    Duration.ofMinutes(1));
+            for (String line : new String(output, StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(each -> each.contains("\"error\""))
+                    .toList()) {
+                String error = new JsonView(JsonTree.read(line.getBytes(StandardCharsets.UTF_8))).text("error");
+                if (!error.isEmpty()) {
+                    throw new IOException("failed to create the test image: " + error);
+                }
+            }
+        }
+        return api.get(path).text("Id");
+    }
+
+    /** Also removes those that an interrupted run has left. */
+    private void removeProbes(RemoteApi manager) throws IOException {
+        for (JsonView service : manager.get("/services" + FILTER).list()) {
+            manager.delete("/services/" + RemoteApi.escape(service.text("ID")));
+        }
+        HostTasks.await(timeout, () -> {
+            for (JsonView network : manager.get("/networks" + FILTER).list()) {
+                manager.delete("/networks/" + RemoteApi.escape(network.text("Id")));
+            }
+            return "";
+        });
+    }
+}

@@ -1,0 +1,128 @@
+package io.skep.provision.apply;
+
+import io.skep.certs.PrivateFiles;
+import io.skep.common.Digests;
+import io.skep.common.JsonTree;
+import io.skep.provision.ssh.JsonView;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** A cluster's contexts in the docker CLI's store. It changes only those that it has created. */
+public final class DockerContexts {
+    private static final List<String> TLS_FILES = List.of("ca.pem", "cert.pem", "key.pem");
+
+    private final Path store;
+    private final String description;
+
+    /** Creates the store of a cluster in the docker CLI's directory, usually {@code ~/.docker}. */
+    public DockerContexts(Path dockerConfig, String cluster) {
+        this.store = dockerConfig.resolve("contexts");
+        this.description = "Skep cluster " + cluster;
+    }
+
+    /** Returns the endpoint of each of the cluster's contexts that has the certificates in a directory. */
+    Map<String, String> current(Path client) throws IOException {
+        Map<String, String> endpoints = new HashMap<>();
+        for (Map.Entry<String, JsonView> context : all().entrySet()) {
+            boolean current = isOwn(context.getValue());
+            for (String file : TLS_FILES) {
+                Path stored = tls(context.getKey()).resolve(file);
+                current = current && Files.exists(stored) && Files.mismatch(stored, client.resolve(file)) < 0;
+            }
+            if (current) {
+                endpoints.put(context.getKey(), context.getValue().text("Endpoints", "docker", "Host"));
+            }
+        }
+        return endpoints;
+    }
+
+    /** Returns the names of the cluster's contexts, or of all others. */
+    Set<String> names(boolean own) throws IOException {
+        Set<String> names = new TreeSet<>();
+        all().forEach((name, context) -> {
+            if (isOwn(context) == own) {
+                names.add(name);
+            }
+        });
+        return names;
+    }
+
+    void write(String name, String endpoint, Path client) throws IOException {
+        PrivateFiles.createDirectory(tls(name));
+        for (String file : TLS_FILES) {
+            PrivateFiles.write(
+                    tls(name).resolve(file), Files.readAllBytes(client.resolve(file)), PrivateFiles.Readers.OWNER);
+        }
+        Map<String, Object> context = Map.of(
+                "Name", name,
+                "Metadata", Map.of("Description", description),
+                "Endpoints", Map.of("docker", Map.of("Host", endpoint, "SkipTLSVerify", false)));
+        PrivateFiles.write(
+                Files.createDirectories(directory("meta", name)).resolve("meta.json"),
+                new JsonView(context).toJson().getBytes(StandardCharsets.UTF_8),
+                PrivateFiles.Readers.EVERYONE);
+    }
+
+    /** Removes the cluster's contexts other than those named. */
+    void retain(Set<String> kept) throws IOException {
+        for (String name : names(true)) {
+            if (!kept.contains(name)) {
+                delete(directory("tls", name));
+                delete(directory("meta", name));
+            }
+        }
+    }
+
+    private static void delete(Path directory) throws IOException {
+        if (Files.exists(directory)) {
+            try (Stream<Path> paths = Files.walk(directory)) {
+                for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(path);
+                }
+            }
+        }
+    }
+
+    private boolean isOwn(JsonView context) {
+        return context.text("Metadata", "Description").equals(description);
+    }
+
+    private Map<String, JsonView> all() throws IOException {
+        Map<String, JsonView> contexts = new HashMap<>();
+        if (Files.isDirectory(store.resolve("meta"))) {
+            try (Stream<Path> directories = Files.list(store.resolve("meta"))) {
+                for (Path file : directories
+                        .map(each -> each.resolve("meta.json"))
+                        .filter(Files::exists)
+                        .toList()) {
+                    try {
+                        JsonView context = new JsonView(JsonTree.read(Files.readAllBytes(file)));
+                        contexts.put(context.text("Name"), context);
+                    } catch (IOException e) {
+                        throw new IOException("failed to read the docker context " + file + ": " + e.getMessage(), e);
+                    }
+                }
+            }
+        }
+        return contexts;
+    }
+
+    private Path tls(String name) {
+        return directory("tls", name).resolve("docker");
+    }
+
+    private Path directory(String kind, String name) {
+        return store.resolve(kind)
+                .resolve(HexFormat.of().formatHex(Digests.sha256().digest(name.getBytes(StandardCharsets.UTF_8))));
+    }
+}

@@ -1,0 +1,95 @@
+package io.skep.provision.apply;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/** Runs work on many hosts at once, and waits for conditions on them. */
+public final class HostTasks {
+    /** Each host takes a few ssh processes. */
+    private static final int PARALLEL_MAX = 32;
+
+    private static final Duration POLL_PERIOD = Duration.ofMillis(200);
+
+    /** Work for one item. */
+    @FunctionalInterface
+    public interface Work<T> {
+        void run(T item) throws IOException;
+    }
+
+    /** Returns nothing once a condition holds, and until then why it does not. */
+    @FunctionalInterface
+    public interface Pending {
+        String reason() throws IOException;
+    }
+
+    private HostTasks() {}
+
+    /**
+     * Runs the work for all items, also if some fail. Returns the message of each failure, in the order of the items.
+     */
+    public static <T> Map<T, String> parallel(Collection<T> items, Work<T> work) throws InterruptedIOException {
+        Map<T, String> failures = new LinkedHashMap<>();
+        try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL_MAX)) {
+            List<Future<T>> results = new ArrayList<>();
+            for (T item : items) {
+                results.add(threads.submit(() -> {
+                    work.run(item);
+                    return item;
+                }));
+            }
+            int index = 0;
+            for (T item : items) {
+                try {
+                    results.get(index++).get();
+                } catch (ExecutionException e) {
+                    if (!(e.getCause() instanceof IOException failure)) {
+                        throw new IllegalStateException(e);
+                    }
+                    failures.put(item, String.valueOf(failure.getMessage()));
+                }
+            }
+        } catch (InterruptedException e) {
+            throw interrupted();
+        }
+        return failures;
+    }
+
+    /** Polls until nothing is pending. A failed request counts as pending, because daemons may be restarting. */
+    public static void await(Duration timeout, Pending pending) throws IOException {
+        long start = System.nanoTime();
+        while (true) {
+            String reason;
+            try {
+                reason = pending.reason();
+            } catch (IOException e) {
+                reason = String.valueOf(e.getMessage());
+            }
+            if (reason.isEmpty()) {
+                return;
+            }
+            if (System.nanoTime() - start > timeout.toNanos()) {
+                throw new IOException(reason + " (waited " + timeout.toSeconds() + " s)");
+            }
+            try {
+                Thread.sleep(POLL_PERIOD);
+            } catch (InterruptedException e) {
+                throw interrupted();
+            }
+        }
+    }
+
+    private static InterruptedIOException interrupted() {
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException("interrupted");
+    }
+}

@@ -1,0 +1,110 @@
+package io.skep.provision.apply;
+
+import io.skep.common.Subnet;
+import io.skep.provision.plan.ClusterFacts;
+import io.skep.provision.plan.ClusterNode;
+import io.skep.provision.ssh.JsonView;
+import io.skep.provision.ssh.RemoteApi;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The cluster commands that provisioning sends to a manager. */
+public record ManagerApi(RemoteApi api) {
+    /** The swarm's label for the heartbeat period to restore, in nanoseconds. It outlasts an interrupted run. */
+    private static final String HEARTBEAT_LABEL = "io.skep.cluster.heartbeat";
+
+    private static final Duration RAISED_HEARTBEAT = Duration.ofMinutes(2);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+    private static final int UPDATE_ATTEMPTS = 10;
+
+    ClusterFacts observe() throws IOException {
+        List<ClusterNode> nodes = nodes();
+        JsonView swarm = api.get("/swarm");
+        Map<Subnet, String> networks = new LinkedHashMap<>();
+        for (JsonView network : api.get("/networks").list()) {
+            for (JsonView range : network.list("IPAM", "Config")) {
+                if (network.text("Driver").equals("overlay")
+                        && !range.text("Subnet").isEmpty()) {
+                    networks.put(Subnet.parse(range.text("Subnet")), network.text("Name"));
+                }
+            }
+        }
+        return new ClusterFacts(
+                swarm.text("ID"),
+                swarm.text("TLSInfo", "TrustRoot"),
+                nodes,
+                networks,
+                api.find("/skep/volume-policy").text("Policy"),
+                api.find("/skep/backup"),
+                swarm.at("Spec", "Labels", HEARTBEAT_LABEL).value() != null);
+    }
+
+    public List<ClusterNode> nodes() throws IOException {
+        return api.get("/nodes", READ_TIMEOUT).list().stream()
+                .map(ClusterNode::of)
+                .toList();
+    }
+
+    public ClusterNode node(String id) throws IOException {
+        return ClusterNode.of(api.get(nodePath(id), READ_TIMEOUT));
+    }
+
+    void updateNode(String id, Consumer<Map<String, @Nullable Object>> change) throws IOException {
+        update(nodePath(id), change);
+    }
+
+    void removeNode(String id) throws IOException {
+        api.delete(nodePath(id) + "?force=true");
+    }
+
+    /** Gives nodes more time before they are marked down, so that a restart of a daemon moves no tasks. */
+    public void raiseHeartbeat() throws IOException {
+        update("/swarm", spec -> {
+            JsonView view = new JsonView(spec);
+            Map<String, String> labels = view.texts("Labels");
+            long period = view.number("Dispatcher", "HeartbeatPeriod");
+            labels.putIfAbsent(HEARTBEAT_LABEL, Long.toString(period));
+            spec.put("Labels", labels);
+            spec.put("Dispatcher", Map.of("HeartbeatPeriod", Math.max(period, RAISED_HEARTBEAT.toNanos())));
+        });
+    }
+
+    /** Undoes {@link #raiseHeartbeat}. */
+    public void restoreHeartbeat() throws IOException {
+        update("/swarm", spec -> {
+            Map<String, String> labels = new JsonView(spec).texts("Labels");
+            String period = labels.remove(HEARTBEAT_LABEL);
+            spec.put("Labels", labels);
+            if (period != null && period.matches("\\d{1,18}")) {
+                spec.put("Dispatcher", Map.of("HeartbeatPeriod", Long.parseLong(period)));
+            }
+        });
+    }
+
+    /** Changes an object's spec, and starts over if the object has changed in between. */
+    private void update(String path, Consumer<Map<String, @Nullable Object>> change) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            JsonView object = api.get(path);
+            Map<String, @Nullable Object> spec = object.fields("Spec");
+            change.accept(spec);
+            try {
+                api.post(path + "/update?version=" + object.number("Version", "Index"), spec);
+                return;
+            } catch (RemoteApi.RejectedException e) {
+                if (attempt == UPDATE_ATTEMPTS
+                        || !String.valueOf(e.getMessage()).contains("out of sequence")) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private static String nodePath(String id) {
+        return "/nodes/" + RemoteApi.escape(id);
+    }
+}

@@ -1,0 +1,205 @@
+package io.skep.provision.apply;
+
+import io.skep.provision.host.SwarmFacts;
+import io.skep.provision.inventory.InventoryHost;
+import io.skep.provision.plan.ClusterNode;
+import io.skep.provision.plan.ClusterPlan;
+import io.skep.provision.plan.HostPlan;
+import io.skep.provision.plan.HostStep;
+import io.skep.provision.plan.NodeAddresses;
+import io.skep.provision.plan.NodeLabels;
+import io.skep.provision.ssh.JsonView;
+import io.skep.provision.ssh.RemoteApi;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
+
+/**
+ * Creates the cluster, and changes its nodes. The Raft group changes by one manager at a time, and grows before it
+ * shrinks.
+ */
+final class Membership {
+    private static final Duration DRAIN_TIMEOUT = Duration.ofMinutes(10);
+
+    private final ClusterHosts hosts;
+    private final ProvisionProgress progress;
+    private final Duration timeout;
+    private final ReentrantLock raftChange = new ReentrantLock();
+
+    Membership(ClusterHosts hosts, ProvisionProgress progress, Duration timeout) {
+        this.hosts = hosts;
+        this.progress = progress;
+        this.timeout = timeout;
+    }
+
+    void apply(ClusterPlan plan) throws IOException {
+        for (HostPlan founder : plan.with(HostStep.INIT)) {
+            progress.status(founder.host().name(), "creating the cluster");
+            hosts.driver(founder.host())
+                    .api()
+                    .post(
+                            "/swarm/init",
+                            Map.of(
+                                    "ListenAddr", listenAddress(founder),
+                                    "AdvertiseAddr", founder.address(),
+                                    "DefaultAddrPool", List.of(plan.addressPool()),
+                                    "SubnetSize", 24));
+            hosts.useManager(founder.host());
+        }
+        JsonView tokens = hosts.manager().api().get("/swarm").at("JoinTokens");
+        List<String> managers = hosts.manager().api().get("/nodes").list().stream()
+                .filter(node -> node.text("ManagerStatus", "Reachability").equals("reachable"))
+                .map(node -> node.text("ManagerStatus", "Addr"))
+                .toList();
+        HostTasks.parallel(plan.hosts(), host -> {
+                    if (host.host().isManager()) {
+                        raftChange.lock();
+                    }
+                    try {
+                        enter(host, tokens.text(host.host().isManager() ? "Manager" : "Worker"), managers);
+                    } finally {
+                        if (host.host().isManager()) {
+                            raftChange.unlock();
+                        }
+                    }
+                })
+                .forEach((host, reason) -> hosts.leaveOut(host.host(), reason));
+
+        List<HostPlan> demoted = plan.with(HostStep.DEMOTE);
+        if (demoted.isEmpty() && plan.removals().isEmpty()) {
+            return;
+        }
+        if (hosts.failures().keySet().stream().anyMatch(InventoryHost::isManager)) {
+            progress.note("warning: no node is demoted or removed while a manager is left out");
+            return;
+        }
+        hosts.useManager(plan.hosts().stream()
+                .map(HostPlan::host)
+                .filter(InventoryHost::isManager)
+                .findFirst()
+                .orElseThrow());
+        // Managers that are down go first, as they count against the quorum.
+        List<ClusterNode> removals = new ArrayList<>(plan.removals());
+        for (ClusterNode node : plan.removals()) {
+            if (!node.ready()) {
+                remove(node);
+                removals.remove(node);
+            }
+        }
+        for (HostPlan host : demoted) {
+            progress.status(host.host().name(), "demoting");
+            demote(host.facts().nodeId());
+        }
+        for (ClusterNode node : removals) {
+            remove(node);
+        }
+    }
+
+    private void enter(HostPlan host, String token, List<String> managers) throws IOException {
+        RemoteApi api = hosts.driver(host.host()).api();
+        String id = host.facts().nodeId();
+        if (host.has(HostStep.REJOIN)) {
+            progress.status(host.host().name(), "leaving the cluster");
+            if (host.node() != null) {
+                requireNoVolumes(host.node());
+                hosts.manager().removeNode(id);
+            }
+            api.post("/swarm/leave?force=true", Map.of());
+        }
+        boolean joins = host.has(HostStep.JOIN) || host.has(HostStep.REJOIN);
+        if (joins) {
+            progress.status(
+                    host.host().name(), "joining as a " + host.host().role().text());
+            api.post(
+                    "/swarm/join",
+                    Map.of(
+                            "ListenAddr",
+                            listenAddress(host),
+                            "AdvertiseAddr",
+                            host.address(),
+                            "RemoteAddrs",
+                            managers,
+                            "JoinToken",
+                            token));
+        }
+        if (joins || host.has(HostStep.INIT)) {
+            id = SwarmFacts.read(api).nodeId();
+        }
+        if (host.has(HostStep.PROMOTE)) {
+            progress.status(host.host().name(), "promoting");
+            hosts.manager().updateNode(id, spec -> spec.put("Role", "manager"));
+        }
+        if (host.has(HostStep.LABELS)) {
+            hosts.manager()
+                    .updateNode(
+                            id,
+                            spec -> spec.put(
+                                    "Labels",
+                                    NodeLabels.merge(
+                                            new JsonView(spec).texts("Labels"),
+                                            host.host().labels())));
+        }
+        if (joins || host.has(HostStep.INIT) || host.has(HostStep.PROMOTE)) {
+            await(id, ClusterNode::isHealthy, "is not ready");
+            if (host.host().isManager()) {
+                HostTasks.await(timeout, () -> SwarmFacts.read(api).manager() ? "" : "the manager has not started");
+            }
+        }
+    }
+
+    private static String listenAddress(HostPlan host) {
+        return host.address().contains(":") ? NodeAddresses.withPort("::", 2377) : "0.0.0.0:2377";
+    }
+
+    private void demote(String id) throws IOException {
+        hosts.manager().updateNode(id, spec -> spec.put("Role", "worker"));
+        await(id, node -> !node.raftMember(), "is still in the Raft group");
+    }
+
+    private void remove(ClusterNode node) throws IOException {
+        requireNoVolumes(node);
+        if (node.manager() || node.raftMember()) {
+            progress.status(node.hostname(), "demoting");
+            demote(node.id());
+        }
+        if (node.ready()) {
+            progress.status(node.hostname(), "draining");
+            hosts.manager().updateNode(node.id(), spec -> spec.put("Availability", "drain"));
+            String tasks =
+                    "/tasks?filters=" + RemoteApi.escape(new JsonView(Map.of("node", List.of(node.id()))).toJson());
+            HostTasks.await(
+                    DRAIN_TIMEOUT,
+                    () -> hosts.manager().node(node.id()).ready()
+                                    && hosts.manager().api().get(tasks).list().stream()
+                                            .anyMatch(task ->
+                                                    task.text("Status", "State").equals("running"))
+                            ? "node " + node.hostname() + " still runs tasks"
+                            : "");
+        }
+        hosts.manager().removeNode(node.id());
+        progress.status(node.hostname(), "removed from the cluster; its software and data stay");
+    }
+
+    private void requireNoVolumes(ClusterNode node) throws IOException {
+        List<String> owned = hosts.manager().api().find("/skep/volumes").list("Volumes").stream()
+                .filter(volume -> volume.text("NodeID").equals(node.id())
+                        && volume.text("Kind").equals("pinned"))
+                .map(volume -> volume.text("Name"))
+                .toList();
+        if (!owned.isEmpty()) {
+            throw new IOException("node " + node.hostname() + " is not removed, because it owns the volumes "
+                    + String.join(", ", owned) + "; move or release them first, see skep volume --help");
+        }
+    }
+
+    private void await(String id, Predicate<ClusterNode> condition, String otherwise) throws IOException {
+        HostTasks.await(timeout, () -> {
+            ClusterNode node = hosts.manager().node(id);
+            return condition.test(node) ? "" : "node " + node.hostname() + " " + otherwise;
+        });
+    }
+}

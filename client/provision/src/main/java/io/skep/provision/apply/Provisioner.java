@@ -1,0 +1,294 @@
+package io.skep.provision.apply;
+
+import io.skep.certs.TextDecoder;
+import io.skep.provision.host.HostDriver;
+import io.skep.provision.host.SkepHost;
+import io.skep.provision.host.SkepPackage;
+import io.skep.provision.host.SwarmFacts;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.plan.ClusterPlan;
+import io.skep.provision.plan.ClusterPlan.ClusterStep;
+import io.skep.provision.plan.ClusterPlanner;
+import io.skep.provision.plan.HostPlan;
+import io.skep.provision.plan.HostStep;
+import io.skep.provision.plan.LocalState;
+import io.skep.provision.plan.NodeAddresses;
+import io.skep.provision.plan.PlanOptions;
+import io.skep.provision.ssh.JsonView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * Plans and applies a cluster file. It keeps no record of its progress: each phase works from a new observation, so a
+ * run that was interrupted anywhere is finished by the next. The phases are the hosts that the cluster does not rely on
+ * (in parallel), membership, rolling restarts, cluster settings, and the proof.
+ */
+public final class Provisioner {
+    /**
+     * What the computer that runs the command provides.
+     *
+     * @param variables the environment, for the credentials of the backup repository
+     * @param timeout how long a node may take to become healthy
+     */
+    public record Workstation(
+            ClusterDirectory directory,
+            ClusterCertificates certificates,
+            DockerContexts contexts,
+            List<SkepPackage> packages,
+            Map<String, String> variables,
+            InstantSource clock,
+            Duration timeout) {}
+
+    private final Inventory inventory;
+    private final ClusterHosts hosts;
+    private final Workstation local;
+    private final PlanOptions options;
+    private final ProvisionProgress progress;
+
+    public Provisioner(
+            Inventory inventory,
+            ClusterHosts hosts,
+            Workstation local,
+            PlanOptions options,
+            ProvisionProgress progress) {
+        this.inventory = inventory;
+        this.hosts = hosts;
+        this.local = local;
+        this.options = options;
+        this.progress = progress;
+    }
+
+    /** Observes the hosts and returns the plan. Changes nothing. */
+    public ClusterPlan plan() throws IOException {
+        ClusterCertificates certificates = local.certificates();
+        LocalState state = new LocalState(
+                local.packages(),
+                certificates::isOwnCa,
+                certificates.current(),
+                certificates.hasClient() ? local.contexts().current(certificates.client()) : Map.of(),
+                local.contexts().names(false));
+        return ClusterPlanner.plan(inventory, hosts.observe(), state, options);
+    }
+
+    /** Carries out a plan without problems. The hosts that fail on their own are in {@link ClusterHosts#failures}. */
+    public void apply(ClusterPlan first) throws IOException {
+        ClusterPlan plan = first;
+        local.certificates().issue(plan.hosts());
+        List<HostPlan> unprepared =
+                plan.hosts().stream().filter(Provisioner::needsPreparation).toList();
+        if (!unprepared.isEmpty()) {
+            HostTasks.parallel(unprepared, this::prepare)
+                    .forEach((host, reason) -> hosts.leaveOut(host.host(), reason));
+            awaitRestartedMembers(unprepared);
+            plan = replan();
+        }
+        if (plan.with(HostStep.INIT).isEmpty()
+                && plan.hosts().stream().noneMatch(host -> host.facts().isMember())) {
+            return;
+        }
+        if (!plan.removals().isEmpty() || plan.hosts().stream().anyMatch(Provisioner::changesMembership)) {
+            new Membership(hosts, progress, local.timeout()).apply(plan);
+            plan = replan();
+        }
+        if (plan.hosts().stream().anyMatch(RollingRestart::needsRestart)) {
+            prepareUpgrade(plan);
+            new RollingRestart(hosts, local.certificates(), progress, local.timeout()).run(plan.hosts());
+            plan = replan();
+        }
+        applySettings(plan);
+        new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
+    }
+
+    private ClusterPlan replan() throws IOException {
+        ClusterPlan plan = plan();
+        if (!plan.problems().isEmpty()) {
+            throw new IOException(String.join("; ", plan.problems()));
+        }
+        return plan;
+    }
+
+    private static boolean needsPreparation(HostPlan host) {
+        return Stream.of(HostStep.ROLL_BACK, HostStep.FIREWALL, HostStep.DEPENDENCIES, HostStep.INSTALL)
+                        .anyMatch(host::has)
+                || (host.has(HostStep.CONFIGURE) && !host.isServing())
+                || (host.has(HostStep.UPGRADE) && !host.facts().isMember());
+    }
+
+    private static boolean changesMembership(HostPlan host) {
+        return Stream.of(
+                        HostStep.INIT,
+                        HostStep.JOIN,
+                        HostStep.REJOIN,
+                        HostStep.PROMOTE,
+                        HostStep.DEMOTE,
+                        HostStep.LABELS)
+                .anyMatch(host::has);
+    }
+
+    private void prepare(HostPlan host) throws IOException {
+        HostDriver driver = hosts.driver(host.host());
+        String name = host.host().name();
+        if (host.has(HostStep.FIREWALL)) {
+            progress.status(name, "opening the firewall");
+            driver.openFirewall(host.facts(), NodeAddresses.link(host.facts().machine(), host.address()), host.rules());
+        }
+        boolean configures = host.has(HostStep.CONFIGURE) && !host.isServing();
+        if (driver instanceof SkepHost skep) {
+            if (host.has(HostStep.ROLL_BACK)) {
+                progress.status(name, "rolling back the interrupted upgrade");
+                skep.rollBack();
+                return;
+            }
+            if (host.has(HostStep.DEPENDENCIES)) {
+                progress.status(name, "installing " + String.join(", ", host.dependencies()));
+                skep.installDependencies(host.dependencies());
+            }
+            if (host.has(HostStep.INSTALL) && host.has(HostStep.CONFIGURE)) {
+                // The package starts the daemon.
+                skep.configure(host.facts(), local.certificates().files(host), false);
+                configures = false;
+            }
+            if (host.has(HostStep.INSTALL)
+                    || (host.has(HostStep.UPGRADE) && !host.facts().isMember())) {
+                install(skep, host);
+            }
+        }
+        if (configures) {
+            progress.status(name, "configuring and starting the daemon");
+            driver.configure(host.facts(), local.certificates().files(host), true);
+        }
+        progress.status(name, "prepared");
+    }
+
+    private void install(SkepHost skep, HostPlan host) throws IOException {
+        upload(host);
+        progress.status(host.host().name(), "installing Skep; on a slow host this takes minutes");
+        try {
+            skep.install(Objects.requireNonNull(host.skepPackage()), host.dependencies());
+        } catch (IOException e) {
+            if (!host.has(HostStep.UPGRADE)) {
+                throw e;
+            }
+            skep.rollBack();
+            throw new IOException("the upgrade failed and was rolled back: " + e.getMessage(), e);
+        }
+        skep.commit();
+    }
+
+    private void upload(HostPlan host) throws IOException {
+        SkepPackage file = Objects.requireNonNull(host.skepPackage());
+        progress.status(host.host().name(), "uploading " + file.path().getFileName());
+        ((SkepHost) hosts.driver(host.host())).upload(file);
+    }
+
+    /** Lets restarted nodes find their cluster. One that does not is reported by a later phase. */
+    private void awaitRestartedMembers(List<HostPlan> prepared) throws IOException {
+        var _ = HostTasks.parallel(
+                prepared.stream()
+                        .filter(host ->
+                                host.facts().isMember() && !hosts.failures().containsKey(host.host()))
+                        .toList(),
+                host -> HostTasks.await(local.timeout(), () -> {
+                    SwarmFacts swarm = SwarmFacts.read(hosts.driver(host.host()).api());
+                    if (swarm.manager()) {
+                        var _ = new ManagerApi(hosts.driver(host.host()).api()).nodes();
+                    }
+                    return swarm.state().equals("pending") ? "pending" : "";
+                }));
+    }
+
+    /** Uploads all packages and takes the backup, before any daemon is touched. */
+    private void prepareUpgrade(ClusterPlan plan) throws IOException {
+        List<HostPlan> upgraded = plan.with(HostStep.UPGRADE).stream()
+                .filter(RollingRestart::needsRestart)
+                .toList();
+        if (upgraded.isEmpty()) {
+            return;
+        }
+        Map<HostPlan, String> failures = HostTasks.parallel(upgraded, host -> {
+            upload(host);
+            progress.status(host.host().name(), "waiting for its turn");
+        });
+        if (!failures.isEmpty()) {
+            failures.forEach((host, reason) -> hosts.leaveOut(host.host(), reason));
+            throw new IOException("no node was upgraded, because the package did not reach all of them");
+        }
+        // A follower if possible, as an old version is paused for its backup.
+        HostPlan source = plan.hosts().stream()
+                .filter(host -> host.node() != null && host.node().reachable())
+                .reduce((one, other) -> one.node() != null && one.node().leader() ? other : one)
+                .orElseThrow(() -> new IOException("no manager of the file is reachable for the backup"));
+        progress.status("cluster", "backing up");
+        Path file = local.directory()
+                .backUp(
+                        (SkepHost) hosts.driver(source.host()),
+                        source,
+                        local.clock().instant());
+        progress.status("cluster", "backed up to " + file);
+    }
+
+    private void applySettings(ClusterPlan plan) throws IOException {
+        ManagerApi manager = hosts.manager();
+        if (plan.steps().containsKey(ClusterStep.CONTEXTS)) {
+            for (Map.Entry<String, String> context : plan.contexts().entrySet()) {
+                local.contexts()
+                        .write(
+                                context.getKey(),
+                                context.getValue(),
+                                local.certificates().client());
+            }
+            if (plan.failed().isEmpty()) {
+                local.contexts().retain(plan.contexts().keySet());
+            }
+        }
+        if (plan.steps().containsKey(ClusterStep.RESTORE_HEARTBEAT)) {
+            manager.restoreHeartbeat();
+        }
+        if (plan.steps().containsKey(ClusterStep.VOLUME_POLICY)) {
+            // A node reports its new feature level a moment after its restart.
+            HostTasks.await(local.timeout(), () -> {
+                printWarnings(manager.api().post("/skep/volume-policy", Map.of("Policy", inventory.volumePolicy())));
+                return "";
+            });
+        }
+        Inventory.BackupTarget backup = inventory.backup();
+        if (backup != null && plan.steps().containsKey(ClusterStep.BACKUP_TARGET)) {
+            progress.status("cluster", "setting up backups");
+            Map<String, Object> request = new HashMap<>(backup.schedule());
+            if (!manager.api().get("/skep/backup").text("Location").equals(backup.repository())) {
+                request.put("Repository", repository(backup));
+            }
+            printWarnings(manager.api().post("/skep/backup", request));
+            progress.status("cluster", "backs up to " + backup.repository());
+        }
+    }
+
+    private Map<String, String> repository(Inventory.BackupTarget backup) throws IOException {
+        Map<String, String> variables = backup.repository().startsWith("s3:") ? local.variables() : Map.of();
+        String password = local.variables().getOrDefault("RESTIC_PASSWORD", "");
+        if (password.isBlank()) {
+            Path file = local.directory().repositoryPassword();
+            password = TextDecoder.decode(Files.readAllBytes(file));
+            progress.note("The password of the backup repository is in " + file
+                    + ". Keep a copy: nothing can be restored without it.");
+        }
+        return Map.of(
+                "Location", backup.repository(),
+                "Password", password.strip(),
+                "S3AccessKeyID", variables.getOrDefault("AWS_ACCESS_KEY_ID", ""),
+                "S3SecretAccessKey", variables.getOrDefault("AWS_SECRET_ACCESS_KEY", ""),
+                "S3Region", variables.getOrDefault("AWS_DEFAULT_REGION", ""));
+    }
+
+    private void printWarnings(JsonView response) {
+        response.list("Warnings").forEach(warning -> progress.note("warning: " + warning.text()));
+    }
+}

@@ -1,0 +1,193 @@
+package io.skep.provision.apply;
+
+import io.skep.provision.host.HostDriver;
+import io.skep.provision.host.SkepHost;
+import io.skep.provision.host.SwarmFacts;
+import io.skep.provision.plan.ClusterNode;
+import io.skep.provision.plan.HostPlan;
+import io.skep.provision.plan.HostStep;
+import io.skep.provision.ssh.RemoteApi;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Upgrades and reconfigures the nodes of a running cluster, one at a time: the managers with the leader last, then the
+ * workers. The first node that does not come back ends the run, after its rollback.
+ */
+final class RollingRestart {
+    /** A daemon must be healthy for this long, so that one that crashes after its start is noticed. */
+    private static final Duration STABLE = Duration.ofSeconds(2);
+
+    private final ClusterHosts hosts;
+    private final ClusterCertificates certificates;
+    private final ProvisionProgress progress;
+    private final Duration timeout;
+    private String unlockKey = "";
+
+    RollingRestart(ClusterHosts hosts, ClusterCertificates certificates, ProvisionProgress progress, Duration timeout) {
+        this.hosts = hosts;
+        this.certificates = certificates;
+        this.progress = progress;
+        this.timeout = timeout;
+    }
+
+    /** Restarts the nodes that need it. {@code all} are the hosts of the cluster, with their packages uploaded. */
+    void run(List<HostPlan> all) throws IOException {
+        List<HostPlan> left = new ArrayList<>(
+                all.stream().filter(RollingRestart::needsRestart).toList());
+        unlockKey = hosts.manager().api().get("/swarm/unlockkey").text("UnlockKey");
+        hosts.manager().raiseHeartbeat();
+        try {
+            while (!left.isEmpty()) {
+                List<ClusterNode> nodes = hosts.manager().nodes();
+                HostPlan next = left.stream()
+                        .min(Comparator.comparingInt(host -> rank(host, nodes)))
+                        .orElseThrow();
+                left.remove(next);
+                all.stream()
+                        .filter(other -> !other.equals(next)
+                                && other.host().isManager()
+                                && other.node() != null
+                                && other.node().reachable())
+                        .findFirst()
+                        .ifPresent(other -> hosts.useManager(other.host()));
+                try {
+                    restart(next);
+                } catch (IOException e) {
+                    progress.status(next.host().name(), "failed");
+                    throw new IOException(
+                            next.host().name() + ": " + e.getMessage() + "; the remaining nodes were not restarted", e);
+                }
+            }
+        } catch (IOException e) {
+            try {
+                hosts.manager().restoreHeartbeat();
+            } catch (IOException _) {
+                // The next run restores it.
+            }
+            throw e;
+        }
+        hosts.manager().restoreHeartbeat();
+    }
+
+    static boolean needsRestart(HostPlan host) {
+        return host.node() != null && (host.has(HostStep.UPGRADE) || host.has(HostStep.CONFIGURE));
+    }
+
+    private static int rank(HostPlan host, List<ClusterNode> nodes) {
+        return nodes.stream()
+                .filter(node -> node.id().equals(host.facts().nodeId()) && node.raftMember())
+                .mapToInt(node -> !node.reachable() ? 0 : node.leader() ? 2 : 1)
+                .findFirst()
+                .orElse(3);
+    }
+
+    private void restart(HostPlan host) throws IOException {
+        HostDriver driver = hosts.driver(host.host());
+        String name = host.host().name();
+        // The upgrade comes first, because the old version may not know the new settings.
+        if (host.has(HostStep.UPGRADE) && driver instanceof SkepHost skep) {
+            awaitSpareManager(host);
+            progress.status(name, "upgrading");
+            try {
+                skep.install(Objects.requireNonNull(host.skepPackage()), host.dependencies());
+                awaitHealthy(host);
+            } catch (IOException e) {
+                progress.status(name, "rolling back");
+                try {
+                    skep.rollBack();
+                    awaitHealthy(host);
+                } catch (IOException again) {
+                    throw new IOException(
+                            "the upgrade failed (" + e.getMessage() + "), and so did the rollback: "
+                                    + again.getMessage(),
+                            again);
+                }
+                throw new IOException("the upgrade failed and was rolled back: " + e.getMessage(), e);
+            }
+            skep.commit();
+            progress.status(name, "upgraded");
+        }
+        if (host.has(HostStep.CONFIGURE)) {
+            awaitSpareManager(host);
+            progress.status(name, "restarting with the new configuration");
+            try {
+                driver.configure(host.facts(), certificates.files(host), true);
+            } catch (IOException e) {
+                try {
+                    awaitHealthy(host);
+                } catch (IOException again) {
+                    e.addSuppressed(again);
+                }
+                throw e;
+            }
+            awaitHealthy(host);
+            progress.status(name, "restarted");
+        }
+    }
+
+    /** Waits until the other managers have a quorum without this one. With one or two they never have. */
+    private void awaitSpareManager(HostPlan host) throws IOException {
+        HostTasks.await(timeout, () -> {
+            List<ClusterNode> managers = hosts.manager().nodes().stream()
+                    .filter(ClusterNode::raftMember)
+                    .toList();
+            List<ClusterNode> others = managers.stream()
+                    .filter(node -> !node.id().equals(host.facts().nodeId()))
+                    .toList();
+            List<String> missing = others.stream()
+                    .filter(node -> !node.reachable())
+                    .map(ClusterNode::hostname)
+                    .toList();
+            boolean safe = others.size() == managers.size()
+                    || missing.isEmpty()
+                    || others.size() - missing.size() > managers.size() / 2;
+            return safe
+                    ? ""
+                    : "a restart would break the quorum, because these managers are unreachable: "
+                            + String.join(", ", missing);
+        });
+    }
+
+    private void awaitHealthy(HostPlan host) throws IOException {
+        long[] healthySince = {System.nanoTime()};
+        HostTasks.await(timeout.plus(STABLE), () -> {
+            long since = healthySince[0];
+            String reason = "failed";
+            try {
+                reason = unhealthy(host);
+            } finally {
+                if (!reason.isEmpty()) {
+                    healthySince[0] = System.nanoTime();
+                }
+            }
+            return reason.isEmpty() && System.nanoTime() - since < STABLE.toNanos()
+                    ? "the daemon does not stay healthy"
+                    : reason;
+        });
+    }
+
+    private String unhealthy(HostPlan host) throws IOException {
+        RemoteApi api = hosts.driver(host.host()).api();
+        SwarmFacts swarm = SwarmFacts.read(api);
+        if (swarm.state().equals("locked")) {
+            api.post("/swarm/unlock", Map.of("UnlockKey", unlockKey));
+        }
+        if (!swarm.state().equals("active")
+                || !swarm.nodeId().equals(host.facts().nodeId())) {
+            return "the node's swarm state is " + swarm.state();
+        }
+        ClusterNode node = hosts.manager().node(swarm.nodeId());
+        // A manager answers a read only when it has applied all that is committed.
+        return node.isHealthy()
+                        && (!node.manager()
+                                || new ManagerApi(api).node(node.id()).isHealthy())
+                ? ""
+                : "the node is not ready and reachable";
+    }
+}

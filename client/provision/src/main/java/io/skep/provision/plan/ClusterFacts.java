@@ -1,0 +1,31 @@
+package io.skep.provision.plan;
+
+import io.skep.common.Subnet;
+import io.skep.provision.ssh.JsonView;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The observed state of a cluster that has a leader.
+ *
+ * @param networks the subnets of the overlay networks, and the name of the network of each
+ * @param volumePolicy empty if the managers are too old to have one
+ * @param backup the response of {@code GET /skep/backup}
+ * @param heartbeatRaised whether an interrupted run has left the heartbeat period raised
+ */
+public record ClusterFacts(
+        String id,
+        String rootCa,
+        List<ClusterNode> nodes,
+        Map<Subnet, String> networks,
+        String volumePolicy,
+        JsonView backup,
+        boolean heartbeatRaised) {
+    public @Nullable ClusterNode node(String nodeId) {
+        return nodes.stream()
+                .filter(node -> node.id().equals(nodeId))
+                .findFirst()
+                .orElse(null);
+    }
+}

@@ -1,0 +1,228 @@
+package io.skep.provision.plan;
+
+import io.skep.provision.host.HostFacts;
+import io.skep.provision.host.SkepPackage;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.InventoryHost;
+import io.skep.provision.plan.ClusterPlan.ClusterStep;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Compares the cluster file with what was observed. It does no I/O. */
+public final class ClusterPlanner {
+    private final Inventory inventory;
+    private final Observation observed;
+    private final LocalState local;
+    private final PlanOptions options;
+    private final List<HostPlan> hosts = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
+    private final Map<ClusterStep, String> steps = new EnumMap<>(ClusterStep.class);
+
+    private ClusterPlanner(Inventory inventory, Observation observed, LocalState local, PlanOptions options) {
+        this.inventory = inventory;
+        this.observed = observed;
+        this.local = local;
+        this.options = options;
+    }
+
+    public static ClusterPlan plan(Inventory inventory, Observation observed, LocalState local, PlanOptions options) {
+        return new ClusterPlanner(inventory, observed, local, options).plan();
+    }
+
+    private ClusterPlan plan() {
+        InventoryHost founder = founder();
+        HostPlanner planner = new HostPlanner(inventory, observed, local);
+        observed.hosts().forEach((host, facts) -> hosts.add(planner.plan(host, facts, host.equals(founder))));
+        problems.addAll(HostChecks.problems(hosts, observed.cluster()));
+        hosts.forEach(this::checkOwnership);
+        planRestarts();
+        planSettings();
+        List<ClusterNode> removals = removals();
+        Map<String, String> contexts = contexts();
+        String pool = NodeAddresses.pool(observed.hosts().values());
+        if (founder != null && !pool.equals(NodeAddresses.DEFAULT_POOL)) {
+            warnings.add("the hosts use a part of " + NodeAddresses.DEFAULT_POOL
+                    + ", so overlay networks get subnets of " + pool);
+        }
+        long managers =
+                inventory.hosts().stream().filter(InventoryHost::isManager).count();
+        if (managers % 2 == 0) {
+            warnings.add(
+                    managers + " managers tolerate no more failures than " + (managers - 1) + "; use an odd number");
+        }
+        return new ClusterPlan(hosts, observed.failed(), problems, warnings, steps, removals, pool, contexts);
+    }
+
+    /** Returns the host that creates the cluster, if it is certain that there is none yet. */
+    private @Nullable InventoryHost founder() {
+        if (observed.hosts().values().stream().anyMatch(HostFacts::isMember)) {
+            return null;
+        }
+        if (observed.failed().keySet().stream().anyMatch(InventoryHost::isManager)) {
+            warnings.add(
+                    "the cluster is not created while a manager is left out, because that one may have it already");
+            return null;
+        }
+        return inventory.hosts().stream()
+                .filter(InventoryHost::isManager)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Returns whether a host that is in a swarm, but is no node of the cluster, is in another one. */
+    static boolean isForeign(HostFacts facts, ClusterFacts cluster) {
+        String root = facts.daemon().swarmCa().strip();
+        return root.isEmpty()
+                ? !facts.nodeId().isEmpty()
+                : !root.contains(cluster.rootCa().strip());
+    }
+
+    private void checkOwnership(HostPlan host) {
+        String name = host.host().name();
+        HostFacts facts = host.facts();
+        ClusterFacts cluster = observed.cluster();
+        if (cluster != null
+                && facts.isMember()
+                && facts.swarm() != null
+                && host.node() == null
+                && (isForeign(facts, cluster)
+                        || (facts.swarm().manager()
+                                && !facts.swarm().clusterId().equals(cluster.id())))) {
+            problems.add(name + ": it is in another swarm; run docker swarm leave there, or remove it from the file");
+        }
+        if (cluster == null
+                && facts.isMember()
+                && observed.failed().isEmpty()
+                && hosts.stream()
+                        .noneMatch(other -> other.host().runsSkep()
+                                && other.facts().isMember()
+                                && (other.host().isManager()
+                                        || other.facts().swarm() == null
+                                        || other.facts().swarm().manager()))) {
+            problems.add(
+                    name
+                            + ": it is in a swarm whose managers are not in the file; add them, or run docker swarm leave there");
+        }
+        String ca = facts.daemon().clientCa();
+        if (!ca.isBlank() && !options.replaceCa() && !local.isOwnCa().test(ca)) {
+            problems.add(
+                    name + ": its API trusts a CA that is not on this computer; name that CA's directory with --certs,"
+                            + " or lock out its clients with --replace-ca");
+        }
+        SkepPackage file = host.skepPackage();
+        if (file != null
+                && !options.downgrade()
+                && !facts.daemon().interrupted()
+                && SkepPackage.isOlder(file.build(), facts.daemon().build())) {
+            problems.add(name + ": " + file.path() + " is older than the installed build "
+                    + facts.daemon().build() + "; use a newer package, or --downgrade");
+        }
+    }
+
+    private void planRestarts() {
+        ClusterFacts cluster = observed.cluster();
+        if (hosts.stream()
+                .anyMatch(host -> host.has(HostStep.UPGRADE) && host.facts().isMember())) {
+            steps.put(ClusterStep.BACK_UP, "back up the cluster state to this computer before the upgrade");
+        }
+        if (cluster == null) {
+            if (hosts.stream().anyMatch(host -> host.facts().isMember())) {
+                warnings.add("the cluster has no leader, so this plan covers only the hosts");
+            }
+            return;
+        }
+        if (cluster.heartbeatRaised()) {
+            steps.put(ClusterStep.RESTORE_HEARTBEAT, "restore the heartbeat period after an interrupted run");
+        }
+        if (inventory.hosts().stream().filter(InventoryHost::isManager).count() < 3
+                && hosts.stream()
+                        .anyMatch(host -> host.host().isManager()
+                                && host.isServing()
+                                && (host.has(HostStep.UPGRADE) || host.has(HostStep.CONFIGURE)))) {
+            warnings.add(
+                    "with fewer than three managers, the cluster accepts no commands while one restarts; containers keep running");
+        }
+    }
+
+    private void planSettings() {
+        ClusterFacts cluster = observed.cluster();
+        if (cluster == null && hosts.stream().anyMatch(host -> host.facts().isMember())) {
+            return;
+        }
+        String policy = cluster == null ? "docker" : cluster.volumePolicy();
+        if (policy.isEmpty() && !steps.containsKey(ClusterStep.BACK_UP)) {
+            warnings.add("the managers are too old for pinned volumes; upgrade them with a newer package");
+        } else if (!policy.equals(inventory.volumePolicy())) {
+            steps.put(ClusterStep.VOLUME_POLICY, "set the volume policy to " + inventory.volumePolicy());
+        }
+        Inventory.BackupTarget backup = inventory.backup();
+        if (backup != null
+                && (cluster == null
+                        || !cluster.backup().text("Location").equals(backup.repository())
+                        || backup.schedule().entrySet().stream()
+                                .anyMatch(field -> cluster.backup().number(field.getKey()) != field.getValue()))) {
+            steps.put(ClusterStep.BACKUP_TARGET, "schedule backups to " + backup.repository());
+        }
+    }
+
+    private List<ClusterNode> removals() {
+        ClusterFacts cluster = observed.cluster();
+        if (cluster == null) {
+            return List.of();
+        }
+        Set<String> listed = hosts.stream().map(host -> host.facts().nodeId()).collect(Collectors.toSet());
+        List<ClusterNode> unlisted = cluster.nodes().stream()
+                .filter(node -> !listed.contains(node.id()))
+                .toList();
+        if (!observed.failed().isEmpty()
+                || hosts.stream()
+                        .anyMatch(host ->
+                                host.facts().isMember() && host.facts().nodeId().isEmpty())) {
+            if (options.prune() && !unlisted.isEmpty()) {
+                warnings.add(
+                        "no node is removed while a host of the file does not respond, because it may be that node");
+            }
+            return List.of();
+        }
+        if (!options.prune()) {
+            unlisted.forEach(node -> warnings.add("node " + node.hostname() + " (" + node.id()
+                    + ") is not in the file; add it, or remove it with skep cluster apply --prune"));
+            return List.of();
+        }
+        return unlisted;
+    }
+
+    private Map<String, String> contexts() {
+        Map<String, String> contexts = new LinkedHashMap<>();
+        for (HostPlan host : hosts) {
+            String endpoint = "tcp://"
+                    + NodeAddresses.withPort(
+                            NodeAddresses.endpoint(host.host(), host.address()), DaemonSettings.API_PORT);
+            contexts.put(inventory.name() + "-" + host.facts().machine().safeName(), endpoint);
+            if (host.host().isManager()) {
+                contexts.putIfAbsent(inventory.name(), endpoint);
+            }
+        }
+        for (String name : local.foreignContexts()) {
+            if (contexts.remove(name) != null) {
+                warnings.add("the docker context " + name
+                        + " is not from skep cluster, and is kept; remove it, or rename the cluster");
+            }
+        }
+        boolean stale = observed.failed().isEmpty()
+                && !contexts.keySet().containsAll(local.contexts().keySet());
+        if (stale || !local.contexts().entrySet().containsAll(contexts.entrySet())) {
+            steps.put(
+                    ClusterStep.CONTEXTS,
+                    "write the docker contexts " + inventory.name() + " and " + inventory.name() + "-HOST");
+        }
+        return contexts;
+    }
+}

@@ -1,0 +1,215 @@
+package io.skep.provision.plan;
+
+import io.skep.common.Subnet;
+import io.skep.provision.host.DaemonFacts;
+import io.skep.provision.host.MachineFacts;
+import io.skep.provision.host.MachineFacts.LinkSubnet;
+import io.skep.provision.ssh.JsonView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the reasons why hosts cannot form a cluster, before anything is changed. */
+final class HostChecks {
+    static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(30);
+
+    private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4}).*");
+
+    private final List<HostPlan> hosts;
+    private final List<String> problems = new ArrayList<>();
+
+    private HostChecks(List<HostPlan> hosts) {
+        this.hosts = hosts;
+    }
+
+    static List<String> problems(List<HostPlan> hosts, @Nullable ClusterFacts cluster) {
+        HostChecks checks = new HostChecks(hosts);
+        for (HostPlan host : hosts) {
+            checks.checkMachine(host);
+            if (host.host().runsSkep()) {
+                checks.checkSkep(host);
+            } else {
+                checks.checkDocker(host);
+            }
+            checks.checkPorts(host);
+            checks.checkSubnets(host, cluster);
+        }
+        checks.checkUnique(
+                "host name", host -> host.facts().machine().safeName(), "rename one: hostnamectl set-hostname NAME");
+        checks.checkUnique(
+                "machine ID",
+                host -> host.facts().machine().machineId(),
+                "list each host once; on a cloned disk run: rm /etc/machine-id && systemd-machine-id-setup");
+        checks.checkUnique("address", HostPlan::address, "set \"advertise\" to the address that the other nodes reach");
+        checks.checkUnique("node ID", host -> host.facts().nodeId(), "on the clone run: docker swarm leave --force");
+        return checks.problems;
+    }
+
+    private void add(HostPlan host, String problem) {
+        problems.add(host.host().name() + ": " + problem);
+    }
+
+    private void checkMachine(HostPlan host) {
+        MachineFacts machine = host.facts().machine();
+        if (!machine.windows() && !machine.systemd()) {
+            add(host, machine.operatingSystem() + " does not run systemd; install this node manually");
+        }
+        if (machine.clockOffset().abs().compareTo(CLOCK_SKEW_MAX) > 0) {
+            add(
+                    host,
+                    "its clock is " + machine.clockOffset().abs().toSeconds() + " s "
+                            + (machine.clockOffset().isNegative() ? "behind" : "ahead of")
+                            + " this computer's (limit: 30 s); synchronize it: timedatectl set-ntp true");
+        }
+        if (host.address().isEmpty()) {
+            add(host, "it has no network address; set \"advertise\"");
+        }
+        if (!machine.missingModules().isEmpty() && host.settings().runsContainers()) {
+            add(
+                    host,
+                    "kernel " + machine.kernel() + " lacks the modules " + String.join(", ", machine.missingModules())
+                            + "; install them (Ubuntu on a Raspberry Pi: linux-modules-extra-raspi)");
+        }
+        if (host.facts().swarm() != null && host.facts().swarm().state().equals("locked")) {
+            add(host, "the manager is locked; run docker swarm unlock there");
+        }
+    }
+
+    private void checkSkep(HostPlan host) {
+        MachineFacts machine = host.facts().machine();
+        if (machine.windows()) {
+            add(host, "Skep does not run on Windows; set \"engine: docker\"");
+            return;
+        }
+        if (!machine.architecture().matches("x64|arm64")) {
+            add(
+                    host,
+                    "unsupported architecture " + machine.architecture()
+                            + ": Skep needs 64-bit x64 or ARM64; use \"engine: docker\"");
+        } else if (host.skepPackage() == null && (host.has(HostStep.INSTALL) || host.has(HostStep.UPGRADE))) {
+            add(
+                    host,
+                    "no Skep package for " + machine.architecture()
+                            + " found; build it with \"bin/package --deb --with-java --for " + machine.architecture()
+                            + "\", and name it or its directory with --package");
+        }
+        if (isBelow(machine.kernel(), 5, 6)) {
+            add(host, "kernel " + machine.kernel() + " is too old: Skep needs 5.6 or newer");
+        }
+        if (machine.runningUnits().contains("docker") && !machine.runningUnits().contains("skepd")) {
+            add(
+                    host,
+                    "Docker is running; set \"engine: docker\" to keep it, or run: systemctl disable --now docker.socket docker.service");
+        }
+    }
+
+    private void checkDocker(HostPlan host) {
+        DaemonFacts daemon = host.facts().daemon();
+        if (!daemon.isInstalled()) {
+            add(host, "Docker Engine is not installed as a service; install it, or set \"engine: skep\"");
+        } else if (isBelow(daemon.build(), 20, 10)) {
+            add(host, "Docker Engine " + daemon.build() + " is too old: a worker needs 20.10 or newer");
+        }
+        if (host.facts().machine().runningUnits().contains("skepd")
+                && !host.facts().machine().runningUnits().contains("docker")) {
+            add(host, "Skep is running; set \"engine: skep\", or uninstall it");
+        }
+        if (Boolean.TRUE.equals(host.settings().values().get("live-restore"))) {
+            add(
+                    host,
+                    "Docker cannot join a swarm with live-restore; set \"live-restore: false\" in the host's daemon settings");
+        }
+        if (host.facts().swarm() != null && host.facts().swarm().manager()) {
+            add(host, "it is a manager of a Docker swarm; take that over with skep cluster adopt, or leave it");
+        }
+    }
+
+    private void checkPorts(HostPlan host) {
+        List<String> ports = new ArrayList<>(List.of(DaemonSettings.API_PORT + "/tcp"));
+        if (!host.facts().isMember()) {
+            ports.addAll(List.of("7946/tcp", "7946/udp", "4789/udp"));
+        }
+        if (host.host().isManager()) {
+            ports.add("2377/tcp");
+        }
+        boolean running =
+                host.facts().machine().runningUnits().contains(host.host().runsSkep() ? "skepd" : "docker");
+        for (String port : ports) {
+            String process = host.facts().machine().listeners().get(port);
+            // The kernel's VXLAN socket has no process.
+            if (process != null && !(running && process.matches(host.host().runsSkep() ? "java|skepd|" : "dockerd|"))) {
+                add(
+                        host,
+                        "port " + port + " is in use" + (process.isEmpty() ? "" : " by " + process)
+                                + "; stop that program");
+            }
+        }
+    }
+
+    private void checkSubnets(HostPlan host, @Nullable ClusterFacts cluster) {
+        List<Subnet> lan = NodeAddresses.lan(host.facts().machine());
+        if (cluster != null && host.node() == null) {
+            cluster.networks()
+                    .forEach((subnet, name) -> lan.stream()
+                            .filter(subnet::overlaps)
+                            .forEach(own -> add(
+                                    host,
+                                    "its network " + own + " overlaps " + subnet + " of the overlay network " + name
+                                            + "; create that network again with another --subnet")));
+        }
+        JsonView settings = new JsonView(host.settings().values());
+        List<String> configured = new ArrayList<>(List.of(settings.text("bip"), settings.text("fixed-cidr")));
+        settings.list("default-address-pools").forEach(pool -> configured.add(pool.text("base")));
+        for (String text : configured) {
+            try {
+                lan.stream()
+                        .filter(own -> !text.isEmpty()
+                                && settings.text("bridge").isEmpty()
+                                && Subnet.parse(text).overlaps(own))
+                        .forEach(own -> add(
+                                host,
+                                text + " in its daemon settings overlaps its network " + own
+                                        + "; choose another subnet"));
+            } catch (IllegalArgumentException e) {
+                add(host, "invalid subnet \"" + text + "\" in its daemon settings");
+            }
+        }
+        for (LinkSubnet bridge : host.facts().machine().addresses()) {
+            for (HostPlan other : hosts) {
+                if (bridge.isForContainers()
+                        && !other.address().isEmpty()
+                        && bridge.subnet().contains(Subnet.address(other.address()))) {
+                    add(
+                            host,
+                            "the subnet " + bridge.subnet().network() + " of " + bridge.link()
+                                    + " contains the address of " + other.host().name()
+                                    + "; remove that network, or move it with bip or default-address-pools");
+                }
+            }
+        }
+    }
+
+    private void checkUnique(String what, Function<HostPlan, String> property, String fix) {
+        Map<String, HostPlan> seen = new HashMap<>();
+        for (HostPlan host : hosts) {
+            String value = property.apply(host);
+            HostPlan first = value.isEmpty() ? null : seen.putIfAbsent(value, host);
+            if (first != null) {
+                add(host, "it has the same " + what + " as " + first.host().name() + " (" + value + "); " + fix);
+            }
+        }
+    }
+
+    private static boolean isBelow(String version, int major, int minor) {
+        Matcher parts = VERSION.matcher(version);
+        return parts.matches()
+                && Integer.parseInt(parts.group(1)) * 10_000 + Integer.parseInt(parts.group(2))
+                        < major * 10_000 + minor;
+    }
+}

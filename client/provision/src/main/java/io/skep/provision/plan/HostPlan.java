@@ -1,0 +1,39 @@
+package io.skep.provision.plan;
+
+import io.skep.provision.host.FirewallRule;
+import io.skep.provision.host.HostFacts;
+import io.skep.provision.host.SkepPackage;
+import io.skep.provision.inventory.InventoryHost;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The desired state of a host, and the steps to it.
+ *
+ * @param address the address that it advertises to the other nodes
+ * @param certificateNames the addresses that its server certificate must have
+ * @param rules the firewall rules that are missing
+ * @param dependencies the distribution's packages that are missing
+ * @param steps each with its description
+ */
+public record HostPlan(
+        InventoryHost host,
+        HostFacts facts,
+        @Nullable ClusterNode node,
+        String address,
+        List<String> certificateNames,
+        DaemonSettings settings,
+        List<FirewallRule> rules,
+        List<String> dependencies,
+        @Nullable SkepPackage skepPackage,
+        Map<HostStep, String> steps) {
+    public boolean has(HostStep step) {
+        return steps.containsKey(step);
+    }
+
+    /** Returns whether the cluster relies on the daemon, so that it must not restart together with others. */
+    public boolean isServing() {
+        return node != null && node.ready();
+    }
+}

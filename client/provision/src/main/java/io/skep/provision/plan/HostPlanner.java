@@ -1,0 +1,230 @@
+package io.skep.provision.plan;
+
+import io.skep.provision.host.DaemonFacts;
+import io.skep.provision.host.FirewallRule;
+import io.skep.provision.host.HostFacts;
+import io.skep.provision.host.MachineFacts;
+import io.skep.provision.host.SkepPackage;
+import io.skep.provision.host.SwarmFacts;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.InventoryHost;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Plans the steps of each host. */
+final class HostPlanner {
+    private static final String ADVERTISE = "swarm-advertise-addr";
+    private static final String MANAGERS = "swarm-managers";
+
+    private final Inventory inventory;
+    private final Observation observed;
+    private final LocalState local;
+    private final Set<String> sources = new LinkedHashSet<>();
+    private final List<String> managers = new ArrayList<>();
+
+    HostPlanner(Inventory inventory, Observation observed, LocalState local) {
+        this.inventory = inventory;
+        this.observed = observed;
+        this.local = local;
+        observed.hosts().forEach((host, facts) -> {
+            String address = NodeAddresses.advertised(host, facts);
+            sources.add(NodeAddresses.source(facts.machine(), address));
+            if (host.isManager()) {
+                managers.add(NodeAddresses.withPort(address, 2377));
+            }
+        });
+    }
+
+    /** Plans a host; the {@code founder} creates the cluster. */
+    HostPlan plan(InventoryHost host, HostFacts facts, boolean founder) {
+        Map<HostStep, String> steps = new EnumMap<>(HostStep.class);
+        String address = NodeAddresses.advertised(host, facts);
+        ClusterNode node = observed.node(facts);
+        DaemonSettings settings =
+                DaemonSettings.desired(inventory, host, facts.daemon(), addressSettings(host, facts, address));
+
+        List<FirewallRule> rules = new ArrayList<>();
+        if (!facts.machine().firewall().isEmpty()) {
+            rules.addAll(NodeAddresses.rules(sources, settings.values().containsKey("lan-domain")));
+            rules.removeAll(facts.machine().firewallRules());
+        }
+        if (!rules.isEmpty()) {
+            steps.put(
+                    HostStep.FIREWALL,
+                    "add " + rules.size() + " rules to " + facts.machine().firewall());
+        }
+
+        List<String> dependencies = facts.machine().missingPackages().stream()
+                .filter(name -> host.runsSkep()
+                        && switch (name) {
+                            case "restic" -> inventory.backup() != null;
+                            case "containerd", "runc", "nftables" -> settings.runsContainers();
+                            default -> true;
+                        })
+                .toList();
+        SkepPackage skepPackage = host.runsSkep() ? choosePackage(facts) : null;
+        if (host.runsSkep()) {
+            planSoftware(facts, skepPackage, dependencies, steps);
+        }
+
+        List<String> names = Stream.of(
+                        NodeAddresses.endpoint(host, address),
+                        address,
+                        host.target().host())
+                .map(name -> name.toLowerCase(Locale.ROOT))
+                .filter(name ->
+                        name.matches("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*|.*:.*")
+                                && !name.matches("\\d+"))
+                .distinct()
+                .toList();
+        planConfiguration(host, facts, settings, names, steps);
+        planMembership(host, facts, address, founder, steps);
+        Map<String, String> labels = node == null || steps.containsKey(HostStep.REJOIN) ? Map.of() : node.labels();
+        if (!NodeLabels.merge(labels, host.labels()).equals(labels)) {
+            steps.put(HostStep.LABELS, "set the labels " + host.labels());
+        }
+        return new HostPlan(host, facts, node, address, names, settings, rules, dependencies, skepPackage, steps);
+    }
+
+    /** Returns the settings that move a Skep node, or tell it where all managers went. Once set, they stay current. */
+    private Map<String, Object> addressSettings(InventoryHost host, HostFacts facts, String address) {
+        Map<String, Object> settings = new LinkedHashMap<>();
+        SwarmFacts swarm = facts.swarm();
+        Set<String> managed = facts.daemon().managed().fields().keySet();
+        if (!host.runsSkep() || !facts.isMember()) {
+            return settings;
+        }
+        if (managed.contains(ADVERTISE) || hasMoved(facts, address)) {
+            MachineFacts machine = facts.machine();
+            String link = NodeAddresses.link(machine, address);
+            // An interface is followed if its address changes again.
+            boolean alone = !address.contains(":")
+                    && machine.addresses().stream()
+                                    .filter(own -> own.link().equals(link)
+                                            && own.subnet().isIpv4())
+                                    .count()
+                            == 1;
+            settings.put(ADVERTISE, alone ? link : address);
+        }
+        ClusterNode node = observed.node(facts);
+        boolean lost = swarm != null
+                && (node == null || !node.ready())
+                && observed.failed().isEmpty()
+                && !swarm.managers().isEmpty()
+                && swarm.managers().stream()
+                        .filter(managers::contains)
+                        .allMatch(NodeAddresses.withPort(address, 2377)::equals)
+                && !managers.containsAll(swarm.managers());
+        if (lost) {
+            settings.put(MANAGERS, managers);
+        } else if (managed.contains(MANAGERS) && facts.daemon().setting(MANAGERS) instanceof List<?> known) {
+            settings.put(MANAGERS, known);
+        }
+        return settings;
+    }
+
+    private static boolean hasMoved(HostFacts facts, String address) {
+        SwarmFacts swarm = facts.swarm();
+        return swarm != null && !swarm.address().isEmpty() && !swarm.address().equals(address);
+    }
+
+    /** An installation keeps its format. Of several packages, the newest wins, and then the Debian package. */
+    private @Nullable SkepPackage choosePackage(HostFacts facts) {
+        String home = facts.daemon().home();
+        SkepPackage best = null;
+        for (SkepPackage candidate : local.packages()) {
+            boolean deb = candidate.format().equals("deb");
+            boolean fits = home.isEmpty() ? !deb || facts.machine().apt() : deb != home.equals("/opt/skep");
+            if (fits
+                    && candidate.architecture().equals(facts.machine().architecture())
+                    && (best == null
+                            || SkepPackage.isOlder(best.build(), candidate.build())
+                            || (deb && best.build().equals(candidate.build())))) {
+                best = candidate;
+            }
+        }
+        return best;
+    }
+
+    private static void planSoftware(
+            HostFacts facts, @Nullable SkepPackage file, List<String> dependencies, Map<HostStep, String> steps) {
+        DaemonFacts daemon = facts.daemon();
+        String name = file == null ? "Skep" : file.path().getFileName() + " (build " + file.build() + ")";
+        String with = dependencies.isEmpty() ? "" : " with " + String.join(", ", dependencies);
+        if (daemon.interrupted() && daemon.canRollBack() && facts.swarm() == null) {
+            steps.put(HostStep.ROLL_BACK, "roll back the interrupted upgrade, and try it again");
+        } else if (!daemon.isInstalled() || (daemon.interrupted() && !daemon.canRollBack())) {
+            steps.put(HostStep.INSTALL, "install " + name + with);
+        } else if (daemon.interrupted() || (file != null && !file.build().equals(daemon.build()))) {
+            steps.put(
+                    HostStep.UPGRADE,
+                    (daemon.interrupted() ? "finish the upgrade" : "upgrade from build " + daemon.build()) + " to "
+                            + name + with);
+        } else if (!dependencies.isEmpty()) {
+            steps.put(HostStep.DEPENDENCIES, "install " + String.join(", ", dependencies));
+        }
+    }
+
+    private void planConfiguration(
+            InventoryHost host,
+            HostFacts facts,
+            DaemonSettings settings,
+            List<String> names,
+            Map<HostStep, String> steps) {
+        DaemonFacts daemon = facts.daemon();
+        List<String> parts = new ArrayList<>();
+        LocalState.ServerCertificate certificate =
+                local.certificates().get(facts.machine().safeName());
+        if (certificate == null
+                || !certificate.addresses().containsAll(names)
+                || !certificate.digest().equals(daemon.certificateDigest())) {
+            parts.add("install a certificate for " + String.join(", ", names));
+        }
+        Set<String> keys = settings.changedKeys(daemon);
+        if (!keys.isEmpty()) {
+            parts.add("change " + String.join(", ", keys) + " in daemon.json");
+        }
+        boolean stopped = facts.swarm() == null;
+        if (!steps.containsKey(HostStep.INSTALL) && (!parts.isEmpty() || daemon.restartPending() || stopped)) {
+            parts.add((stopped ? "start " : "restart ")
+                    + (host.runsSkep() ? "skepd" : stopped ? "Docker" : "Docker, which stops its containers"));
+        }
+        if (!parts.isEmpty()) {
+            steps.put(HostStep.CONFIGURE, String.join("; ", parts));
+        }
+    }
+
+    private void planMembership(
+            InventoryHost host, HostFacts facts, String address, boolean founder, Map<HostStep, String> steps) {
+        ClusterNode node = observed.node(facts);
+        String as = " as a " + host.role().text() + " at " + address;
+        if (founder) {
+            steps.put(HostStep.INIT, "create the cluster at " + address);
+        } else if (!facts.isMember()) {
+            steps.put(HostStep.JOIN, "join" + as);
+        } else if (node == null) {
+            // It was removed, or its join was interrupted.
+            if (observed.cluster() != null
+                    && facts.swarm() != null
+                    && !ClusterPlanner.isForeign(facts, observed.cluster())) {
+                steps.put(HostStep.REJOIN, "leave, and join again" + as);
+            }
+        } else if (!host.runsSkep() && hasMoved(facts, address)) {
+            steps.put(
+                    HostStep.REJOIN,
+                    "leave, and join as a new node at " + address + ", because Docker cannot change its address");
+        } else if (host.isManager() && !(node.manager() && node.raftMember())) {
+            steps.put(HostStep.PROMOTE, "promote to manager");
+        } else if (!host.isManager() && (node.manager() || node.raftMember())) {
+            steps.put(HostStep.DEMOTE, "demote to worker");
+        }
+    }
+}

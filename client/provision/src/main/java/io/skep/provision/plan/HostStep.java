@@ -1,0 +1,17 @@
+package io.skep.provision.plan;
+
+/** A kind of change to a host or its node. */
+public enum HostStep {
+    ROLL_BACK,
+    FIREWALL,
+    DEPENDENCIES,
+    INSTALL,
+    UPGRADE,
+    CONFIGURE,
+    INIT,
+    JOIN,
+    REJOIN,
+    PROMOTE,
+    DEMOTE,
+    LABELS
+}

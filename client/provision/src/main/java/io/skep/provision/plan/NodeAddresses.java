@@ -1,0 +1,123 @@
+package io.skep.provision.plan;
+
+import io.skep.common.Subnet;
+import io.skep.provision.host.FirewallRule;
+import io.skep.provision.host.HostFacts;
+import io.skep.provision.host.MachineFacts;
+import io.skep.provision.host.MachineFacts.LinkSubnet;
+import io.skep.provision.host.SwarmFacts;
+import io.skep.provision.inventory.InventoryHost;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Chooses the addresses of nodes, the overlay address pool and the firewall rules from the hosts' networks. */
+public final class NodeAddresses {
+    static final String DEFAULT_POOL = "10.0.0.0/8";
+
+    private NodeAddresses() {}
+
+    /** Returns the address that a host is to advertise, or nothing if it has none. */
+    public static String advertised(InventoryHost host, HostFacts facts) {
+        MachineFacts machine = facts.machine();
+        if (!host.advertise().isEmpty()) {
+            return host.advertise();
+        }
+        if (machine.owns(host.target().host())) {
+            return host.target().host();
+        }
+        SwarmFacts swarm = facts.swarm();
+        // Skep follows a lost address by itself, so one that the host does not own is that of a NAT.
+        if (swarm != null
+                && facts.isMember()
+                && !swarm.address().isEmpty()
+                && (host.runsSkep() || machine.owns(swarm.address()))) {
+            return swarm.address();
+        }
+        String sshLink = link(machine, machine.sshAddress());
+        return machine.addresses().stream()
+                .filter(own -> !own.isForContainers())
+                .min(Comparator.comparing((LinkSubnet own) -> !own.subnet().isIpv4())
+                        .thenComparing(own -> !own.address().equals(machine.sshAddress()))
+                        .thenComparing(own -> !own.link().equals(sshLink)))
+                .map(LinkSubnet::address)
+                .orElse("");
+    }
+
+    /** Returns the interface that has an address, or nothing. */
+    public static String link(MachineFacts machine, String address) {
+        return machine.addresses().stream()
+                .filter(own -> own.address().equals(address))
+                .map(LinkSubnet::link)
+                .findFirst()
+                .orElse("");
+    }
+
+    /** Returns an address with a port, as URLs and {@code docker swarm join} have it. */
+    public static String withPort(String address, int port) {
+        return (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
+    }
+
+    /** Returns the address at which this computer reaches the API of a host. */
+    static String endpoint(InventoryHost host, String advertised) {
+        String written = host.target().host();
+        return written.matches("\\d+(\\.\\d+){3}|.*:.*") ? written : advertised;
+    }
+
+    /** Returns the networks that a host is on or has a route to, without those of containers. */
+    static List<Subnet> lan(MachineFacts machine) {
+        return Stream.concat(machine.addresses().stream(), machine.routes().stream())
+                // A VPN replaces the default route with two halves.
+                .filter(own -> !own.isForContainers() && own.subnet().length() >= 8)
+                .map(own -> own.subnet().network())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns Docker's default pool if no host uses a part of it, and otherwise a free /16. */
+    static String pool(Collection<HostFacts> hosts) {
+        List<Subnet> used =
+                hosts.stream().flatMap(host -> lan(host.machine()).stream()).toList();
+        return Stream.of(
+                        Stream.of(DEFAULT_POOL),
+                        IntStream.rangeClosed(200, 255).mapToObj(number -> "10." + number + ".0.0/16"),
+                        Stream.of("172.23.0.0/16", "198.18.0.0/16"))
+                .flatMap(pools -> pools)
+                .filter(pool -> used.stream().noneMatch(Subnet.parse(pool)::overlaps))
+                .findFirst()
+                .orElse(DEFAULT_POOL);
+    }
+
+    /** Returns where a node's traffic comes from: its subnet in a private network, and otherwise its address alone. */
+    static String source(MachineFacts machine, String address) {
+        return machine.addresses().stream()
+                .filter(own -> own.address().equals(address) && isPrivate(own.subnet()))
+                .map(own -> own.subnet().network().toString())
+                .findFirst()
+                .orElse(address);
+    }
+
+    private static boolean isPrivate(Subnet subnet) {
+        InetAddress address = subnet.address();
+        return address.isSiteLocalAddress() && subnet.length() < 31;
+    }
+
+    /** Returns the rules that a node needs. VXLAN has no authentication, so only the API is open to everyone. */
+    static List<FirewallRule> rules(Collection<String> sources, boolean lanDns) {
+        List<FirewallRule> rules =
+                new ArrayList<>(List.of(new FirewallRule(FirewallRule.ANY, DaemonSettings.API_PORT, "tcp")));
+        for (String source : sources) {
+            for (int port : lanDns ? List.of(2377, 7946, 53) : List.of(2377, 7946)) {
+                rules.add(new FirewallRule(source, port, "tcp"));
+                rules.add(new FirewallRule(source, port, "udp"));
+            }
+            rules.add(new FirewallRule(source, 4789, "udp"));
+            rules.add(new FirewallRule(source, 0, "esp"));
+        }
+        return rules;
+    }
+}

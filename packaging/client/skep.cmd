@@ -11,7 +11,7 @@ if not defined SKEP_JAVA (
   echo skep: Java 25 or newer not found; install it, for example Temurin 25, or set SKEP_JAVA_HOME 1>&2
   exit /b 1
 )
-"%SKEP_JAVA%" "@%SKEP_CLIENT%\lib\java-options" %SKEP_JAVA_OPTIONS% "-Dskep.home=%SKEP_CLIENT%" -cp "%SKEP_CLIENT%\lib\*" io.skep.cli.Main %*
+"%SKEP_JAVA%" "@%SKEP_CLIENT%\lib\java-options" %SKEP_JAVA_OPTIONS% -cp "%SKEP_CLIENT%\lib\*" io.skep.cli.Main %*
 exit /b %ERRORLEVEL%
 
 rem Sets SKEP_JAVA, unless it is set, if the program is Java 25 or newer. --full-version starts no JVM.

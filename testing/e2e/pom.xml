@@ -26,6 +26,11 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>provision</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>api</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

@@ -6,11 +6,15 @@ import io.skep.common.Subnet;
 import io.skep.provision.ssh.JsonView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The output of a script that reports facts, one {@code KEY VALUE} per line. A key may repeat. */
 final class FactLines {
@@ -65,6 +69,38 @@ final class FactLines {
                             address.contains("/") ? address : address + (address.contains(":") ? "/128" : "/32"))));
         }
         return subnets;
+    }
+
+    /** Returns the output of {@code machine.sh} or {@code machine.ps1}, which arrived at {@code now}. */
+    MachineFacts machine(boolean windows, String architecture, Instant now) throws IOException {
+        try {
+            Map<String, String> listeners = new HashMap<>();
+            all("listener").forEach(line -> listeners.put(word(line, 0), word(line, 1)));
+            return new MachineFacts(
+                    windows,
+                    text("hostname"),
+                    text("machine-id"),
+                    text("os"),
+                    architecture,
+                    text("kernel"),
+                    has("systemd"),
+                    has("apt"),
+                    Duration.ofSeconds(Long.parseLong(text("time")) - now.getEpochSecond()),
+                    word(text("ssh"), 2),
+                    subnets("address"),
+                    subnets("route"),
+                    listeners,
+                    all("missing-module"),
+                    all("missing-package"),
+                    text("firewall"),
+                    all("rule").stream()
+                            .map(rule ->
+                                    new FirewallRule(word(rule, 0), Integer.parseInt(word(rule, 1)), word(rule, 2)))
+                            .collect(Collectors.toSet()),
+                    Set.copyOf(all("running")));
+        } catch (IllegalArgumentException e) {
+            throw new IOException("failed to read the host's state: " + e.getMessage(), e);
+        }
     }
 
     /** Parses a JSON object as editors save it. An empty file is an empty object. */

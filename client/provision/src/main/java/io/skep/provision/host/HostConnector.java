@@ -1,6 +1,7 @@
 package io.skep.provision.host;
 
 import io.skep.provision.inventory.InventoryHost.EngineKind;
+import io.skep.provision.ssh.PowerShell;
 import io.skep.provision.ssh.RootShell;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshTarget;
@@ -38,11 +39,26 @@ public final class HostConnector {
         boolean runsDocker;
         try {
             runsDocker = shell.run(RUNS_DOCKER, Map.of(), Duration.ofMinutes(1)).contains("docker");
-        } catch (RootShell.NoShellException e) {
-            throw new IOException("unsupported operating system: " + e.getMessage(), e);
+        } catch (IOException e) {
+            // Also after other errors than a missing sh, which Git for Windows provides.
+            PowerShell powerShell = new PowerShell(ssh, target);
+            if (!isWindows(powerShell)) {
+                throw e instanceof RootShell.NoShellException
+                        ? new IOException("unsupported operating system: " + e.getMessage(), e)
+                        : e;
+            }
+            return new WindowsDockerHost(powerShell, clock);
         }
         return (engine == null ? runsDocker : engine == EngineKind.DOCKER)
                 ? new LinuxDockerHost(shell, clock)
                 : new SkepHost(shell, clock);
+    }
+
+    private static boolean isWindows(PowerShell shell) {
+        try {
+            return shell.run("$env:OS", Map.of(), Duration.ofMinutes(1)).equals("Windows_NT");
+        } catch (IOException e) {
+            return false;
+        }
     }
 }

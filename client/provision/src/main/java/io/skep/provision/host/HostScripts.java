@@ -5,21 +5,26 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/** The shell scripts in this package's resources. */
+/** The shell and PowerShell scripts in this package's resources. */
 final class HostScripts {
     private HostScripts() {}
 
     /** Returns the scripts with these names as one, after the functions that they share. */
     static String load(String... names) throws IOException {
-        StringBuilder text = new StringBuilder(read("common"));
+        StringBuilder text = new StringBuilder(read("common.sh"));
         for (String name : names) {
-            text.append(read(name));
+            text.append(read(name + ".sh"));
         }
         return text.toString();
     }
 
+    /** Returns the PowerShell script with this name, after the functions that those share. */
+    static String loadPowerShell(String name) throws IOException {
+        return read("common.ps1") + read(name + ".ps1");
+    }
+
     private static String read(String name) throws IOException {
-        try (InputStream in = Objects.requireNonNull(HostScripts.class.getResourceAsStream(name + ".sh"), name)) {
+        try (InputStream in = Objects.requireNonNull(HostScripts.class.getResourceAsStream(name), name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }

@@ -11,9 +11,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** A Linux host with systemd: what Skep and Docker Engine have in common there. */
 public abstract sealed class LinuxHost implements HostDriver permits SkepHost, LinuxDockerHost {
@@ -94,16 +92,7 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
                 lines.text("command"),
                 lines.has("restart"));
         // A connection would start a stopped daemon, through its socket unit.
-        return new HostFacts(machine, daemon, machine.runningUnits().contains(unit) ? swarm() : null);
-    }
-
-    private @Nullable SwarmFacts swarm() {
-        try {
-            return SwarmFacts.read(api);
-        } catch (IOException e) {
-            // A daemon that does not respond is restarted like a stopped one.
-            return null;
-        }
+        return new HostFacts(machine, daemon, machine.runningUnits().contains(unit) ? SwarmFacts.tryRead(api) : null);
     }
 
     static MachineFacts observeMachine(RootShell shell, InstantSource clock) throws IOException {
@@ -112,36 +101,7 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
         if (!lines.text("system").equals("Linux")) {
             throw new IOException("unsupported operating system " + lines.text("system") + ": expected Linux");
         }
-        try {
-            Map<String, String> listeners = new HashMap<>();
-            lines.all("listener").forEach(line -> listeners.put(FactLines.word(line, 0), FactLines.word(line, 1)));
-            return new MachineFacts(
-                    false,
-                    lines.text("hostname"),
-                    lines.text("machine-id"),
-                    lines.text("os"),
-                    architecture(lines),
-                    lines.text("kernel"),
-                    lines.has("systemd"),
-                    lines.has("apt"),
-                    Duration.ofSeconds(Long.parseLong(lines.text("time")) - now.getEpochSecond()),
-                    FactLines.word(lines.text("ssh"), 2),
-                    lines.subnets("address"),
-                    lines.subnets("route"),
-                    listeners,
-                    lines.all("missing-module"),
-                    lines.all("missing-package"),
-                    lines.text("firewall"),
-                    lines.all("rule").stream()
-                            .map(rule -> new FirewallRule(
-                                    FactLines.word(rule, 0),
-                                    Integer.parseInt(FactLines.word(rule, 1)),
-                                    FactLines.word(rule, 2)))
-                            .collect(Collectors.toSet()),
-                    Set.copyOf(lines.all("running")));
-        } catch (IllegalArgumentException e) {
-            throw new IOException("failed to read the host's state: " + e.getMessage(), e);
-        }
+        return lines.machine(false, architecture(lines), now);
     }
 
     private static String architecture(FactLines lines) {

@@ -1,5 +1,6 @@
 package io.skep.provision.host;
 
+import io.skep.certs.TextDecoder;
 import io.skep.common.Digests;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -98,7 +99,27 @@ public record SkepPackage(Path path, String format, String architecture, String 
     String sha256() throws IOException {
         try (DigestInputStream in = new DigestInputStream(Files.newInputStream(path), Digests.sha256())) {
             in.transferTo(OutputStream.nullOutputStream());
-            return HexFormat.of().formatHex(in.getMessageDigest().digest());
+            String actual = HexFormat.of().formatHex(in.getMessageDigest().digest());
+            verify(actual);
+            return actual;
+        }
+    }
+
+    /** Compares a checksum with the one in {@code SHA256SUMS} beside the package, if that lists it. */
+    private void verify(String actual) throws IOException {
+        Path sums = path.resolveSibling("SHA256SUMS");
+        if (!Files.isRegularFile(sums)) {
+            return;
+        }
+        byte[] content;
+        try (InputStream in = Files.newInputStream(sums)) {
+            content = in.readNBytes(1 << 20);
+        }
+        Matcher line = Pattern.compile(
+                        "(?m)^(\\p{XDigit}{64}) [ *]" + Pattern.quote(String.valueOf(path.getFileName())) + "$")
+                .matcher(TextDecoder.decode(content));
+        if (line.find() && !line.group(1).equalsIgnoreCase(actual)) {
+            throw new IOException(path + " does not match its checksum in " + sums + "; copy both files again");
         }
     }
 }

@@ -5,6 +5,7 @@ import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a daemon says about its place in a swarm.
@@ -15,6 +16,15 @@ import java.util.List;
  */
 public record SwarmFacts(
         String state, String nodeId, String address, boolean manager, String clusterId, List<String> managers) {
+    /** Returns null for a daemon that does not respond, which is then restarted like a stopped one. */
+    static @Nullable SwarmFacts tryRead(RemoteApi api) {
+        try {
+            return read(api);
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
     public static SwarmFacts read(RemoteApi api) throws IOException {
         JsonView swarm = api.get("/info", Duration.ofSeconds(30)).at("Swarm");
         return new SwarmFacts(

@@ -15,7 +15,8 @@ public record Inventory(
         List<InventoryHost> hosts,
         Map<String, Object> daemon,
         String volumePolicy,
-        @Nullable BackupTarget backup) {
+        @Nullable BackupTarget backup,
+        @Nullable StorageSection storage) {
     /**
      * The restic repository for backups.
      *

@@ -59,7 +59,7 @@ public final class InventoryReader {
 
     static Inventory parse(YamlValue document) throws YamlException {
         Mapping top = document.asMapping("the file");
-        top.allowOnly(List.of("name", "hosts", "daemon", "lan-domain", "volume-policy", "backup"));
+        top.allowOnly(List.of("name", "hosts", "daemon", "lan-domain", "volume-policy", "backup", "storage"));
         String name = top.require("name").asText("name");
         String nameError = nameError(name);
         if (nameError != null) {
@@ -75,12 +75,23 @@ public final class InventoryReader {
             daemon.put("lan-domain", text);
         }
         YamlValue backup = top.get("backup");
+        List<InventoryHost> hosts = hosts(top.require("hosts"));
+        StorageSection storage = null;
+        if (top.get("storage") != null) {
+            storage = StorageSection.parse(top.require("storage").asMapping("storage"), hosts);
+            if (daemon.put("shared-volume-root", storage.path()) != null) {
+                throw top.require("storage")
+                        .position()
+                        .error("storage sets shared-volume-root; remove that from daemon");
+            }
+        }
         return new Inventory(
                 name,
-                hosts(top.require("hosts")),
+                hosts,
                 daemon,
                 choice(top, "volume-policy", "pinned", "docker"),
-                backup == null ? null : backup(backup.asMapping("backup")));
+                backup == null ? null : backup(backup.asMapping("backup")),
+                storage);
     }
 
     private static List<InventoryHost> hosts(YamlValue value) throws YamlException {

@@ -1,0 +1,125 @@
+package io.skep.provision.host;
+
+import io.skep.provision.ssh.JsonView;
+import io.skep.provision.ssh.PowerShell;
+import io.skep.provision.ssh.RemoteApi;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * A Windows host that runs Docker Engine as the service {@code docker}. dockerd does not start if a setting is both a
+ * flag and in {@code daemon.json}, so the listen addresses and TLS flags are removed from the service's command.
+ */
+final class WindowsDockerHost implements HostDriver {
+    private static final Duration TIMEOUT = Duration.ofMinutes(15);
+
+    private final PowerShell shell;
+    private final InstantSource clock;
+    private final RemoteApi api;
+
+    WindowsDockerHost(PowerShell shell, InstantSource clock) {
+        this.shell = shell;
+        this.clock = clock;
+        this.api = new RemoteApi(() -> shell.open("docker --host npipe:////./pipe/docker_engine system dial-stdio"));
+    }
+
+    @Override
+    public RemoteApi api() {
+        return api;
+    }
+
+    @Override
+    public HostFacts observe() throws IOException {
+        FactLines host = new FactLines(run("machine", Map.of()));
+        String architecture = host.text("architecture");
+        MachineFacts machine = host.machine(
+                true,
+                switch (architecture) {
+                    case "AMD64" -> "x64";
+                    case "ARM64" -> "arm64";
+                    default -> architecture;
+                },
+                clock.instant());
+        JsonView settings = FactLines.jsonObject(host.text("settings-file"), host.bytes("settings"));
+        FactLines lines = new FactLines(run(
+                "daemon", Map.of("CLIENT_CA", settings.text("tlscacert"), "DATA_ROOT", settings.text("data-root"))));
+        DaemonFacts daemon = new DaemonFacts(
+                lines.text("build"),
+                "",
+                false,
+                false,
+                settings,
+                FactLines.jsonObject("skep-cluster\\docker.json beside daemon.json", lines.bytes("managed")),
+                lines.text("certificate-directory"),
+                lines.text("certificates"),
+                lines.file("client-ca"),
+                lines.file("swarm-ca"),
+                DockerCommand.localListeners(lines.text("command"), ownPipe(settings)),
+                lines.text("command"),
+                lines.has("restart"));
+        return new HostFacts(
+                machine, daemon, machine.runningUnits().contains("docker") ? SwarmFacts.tryRead(api) : null);
+    }
+
+    /** Returns the default pipe as {@code daemon.json} spells it, because dockerd cannot listen on it twice. */
+    private static String ownPipe(JsonView settings) {
+        return settings.list("hosts").stream()
+                .map(host -> host.text())
+                .filter(host -> host.startsWith("npipe://") && host.endsWith("docker_engine"))
+                .findFirst()
+                .orElse("npipe://");
+    }
+
+    @Override
+    public void openFirewall(HostFacts facts, String link, List<FirewallRule> rules) throws IOException {
+        String lines = rules.stream()
+                .map(rule -> rule.source() + " " + rule.port() + " " + rule.protocol())
+                .collect(Collectors.joining("\n"));
+        run("firewall", Map.of("RULES", lines));
+    }
+
+    @Override
+    public void configure(HostFacts facts, DaemonFiles files, boolean restart) throws IOException {
+        api.close();
+        String original = facts.daemon().command();
+        String command = files.managed().isEmpty() ? original : DockerCommand.withoutApiFlags(original);
+        run(
+                "configure",
+                Map.of(
+                        "CA",
+                        files.ca(),
+                        "CERTIFICATE",
+                        files.certificate(),
+                        "KEY",
+                        files.key(),
+                        "DAEMON_JSON",
+                        new JsonView(files.settings()).toJson() + "\n",
+                        "MANAGED",
+                        files.managed().isEmpty() ? "" : new JsonView(files.managed()).toJson(),
+                        "COMMAND",
+                        command,
+                        "ORIGINAL_COMMAND",
+                        command.equals(original) ? "" : original,
+                        "RESTART",
+                        restart ? "yes" : ""));
+    }
+
+    @Override
+    public void reset(HostFacts facts, DaemonFiles original, boolean volumes) throws IOException {
+        LinuxDockerHost.resetDocker(this, facts, original, volumes);
+    }
+
+    @Override
+    public String request(String address, int port, String line) throws IOException {
+        return run("request", Map.of("ADDRESS", address, "PORT", Integer.toString(port), "LINE", line))
+                .strip();
+    }
+
+    private String run(String script, Map<String, String> variables) throws IOException {
+        return shell.run(HostScripts.loadPowerShell(script), variables, TIMEOUT);
+    }
+}

@@ -148,6 +148,8 @@ public final class ControlLoop {
                 new ReplicatedOrchestrator(state, slots, restarts, updater),
                 new GlobalOrchestrator(state, slots, restarts, updater),
                 new JobOrchestrator(state, slots, restarts),
+                // Before the updater, which must not stop a task in favour of one that is about to be evicted.
+                new ConstraintEnforcer(state),
                 updater,
                 restarts,
                 // After all loops that create tasks, so that the scheduler finds a record for every volume to pin.
@@ -155,7 +157,6 @@ public final class ControlLoop {
                 new VolumeEnforcer(state, new TaskReplacer(slots)),
                 new Allocator(state),
                 new Scheduler(state, now),
-                new ConstraintEnforcer(state),
                 new TaskReaper(state, slots, restarts));
     }
 

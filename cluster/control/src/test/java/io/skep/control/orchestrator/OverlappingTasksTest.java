@@ -7,6 +7,7 @@ import io.skep.control.TestCluster;
 import io.skep.control.model.TaskStates;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
+import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.RestartPolicy;
 import io.skep.wire.RestartPolicy.RestartCondition;
@@ -104,6 +105,29 @@ class OverlappingTasksTest {
 
         assertThat(cluster.tasksOf(WEB)).isEqualTo(before);
         cluster.assertRunning(WEB, 1);
+    }
+
+    @Test
+    void oldTaskIsNotStoppedForReplacementThatIsEvictedInTheSameStep() {
+        Task old = start(UpdateOrder.START_FIRST, policy(RestartCondition.ANY));
+        cluster.update(WEB, spec -> {
+            spec.getTaskBuilder().getContainerBuilder().setImage("nginx:2");
+            spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.labels.zone!=a");
+        });
+        Task replacement =
+                cluster.tasks(task -> !task.getId().equals(old.getId())).getFirst();
+
+        cluster.change(transaction -> {
+            Task.Builder running = replacement.toBuilder();
+            running.getStatusBuilder().setState(TaskState.RUNNING);
+            transaction.put(Kind.TASK, running.build());
+            Node.Builder node = cluster.node(replacement.getNodeId()).toBuilder();
+            node.getSpecBuilder().getAnnotationsBuilder().putLabels("zone", "a");
+            transaction.put(Kind.NODE, node.build());
+        });
+
+        assertThat(cluster.task(replacement.getId()).getStatus().getState()).isEqualTo(TaskState.REJECTED);
+        assertThat(cluster.task(old.getId()).getDesiredState()).isEqualTo(TaskState.RUNNING);
     }
 
     private void assertStaysFinished() {

@@ -68,14 +68,15 @@ final class ClusterPlanOptions {
                         terminal.clock(),
                         renew),
                 ClusterOptions.contexts(terminal, inventory.name()),
-                findPackages(file),
+                findPackages(packages, file),
                 terminal.environment(),
                 terminal.clock(),
                 timeout);
         return new Provisioner(inventory, hosts, local, new PlanOptions(prune, replaceCa, downgrade), progress);
     }
 
-    private List<SkepPackage> findPackages(Path file) throws IOException {
+    /** Reads the named packages, or else those in the default places for a cluster file. */
+    static List<SkepPackage> findPackages(List<Path> packages, Path file) throws IOException {
         List<SkepPackage> found = new ArrayList<>();
         for (Path path : packages.isEmpty() ? defaultDirectories(file) : packages) {
             List<SkepPackage> there = SkepPackage.find(path);

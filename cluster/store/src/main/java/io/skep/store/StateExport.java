@@ -1,11 +1,13 @@
 package io.skep.store;
 
+import com.google.protobuf.Message;
 import io.skep.raft.RaftLogReplay;
 import io.skep.raft.RaftSeed;
 import io.skep.raft.RaftSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import org.jspecify.annotations.Nullable;
 
 /** Moves a whole cluster state out of one Raft cluster and into another, in the snapshot format. */
 public final class StateExport {
@@ -29,6 +31,12 @@ public final class StateExport {
         Store store = new Store();
         RaftLogReplay.replay(settings, new RaftConsensus.Adapter(store));
         return store.state();
+    }
+
+    /** Returns the state with an object of another store, which keeps its version and times; null removes it. */
+    public static <T extends Message> ClusterState withObject(
+            ClusterState state, Kind<T> kind, String id, @Nullable T object) {
+        return state.with(kind, id, object);
     }
 
     /** Returns the same objects in a state whose version is higher by the given number of transactions. */

@@ -103,6 +103,15 @@ public final class Images {
     }
 
     /**
+     * Gives a loaded image a name that it had in another engine. Unlike a tag, that may be a registry digest: services
+     * pin those, and {@code docker save} loses the manifest that they stand for.
+     */
+    public void restoreName(String source, String name) {
+        store.name(
+                ImageNames.parseOrLatest(name).canonical(), store.find(source).target());
+    }
+
+    /**
      * Creates an image from a container's file system.
      *
      * @param config the image configuration, before the changes

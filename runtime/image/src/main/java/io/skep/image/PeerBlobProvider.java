@@ -73,6 +73,9 @@ public final class PeerBlobProvider {
         Reference name = reference(image);
         if (digest.isEmpty()) {
             return store.name(name.canonical())
+                    // An image that was copied from Docker has the digest's name, but another manifest.
+                    .filter(each -> name.digest().isEmpty()
+                            || name.digest().equals(each.target().digest()))
                     .filter(each -> store.document(each.target()).isPresent())
                     .map(each -> stored(name, each.target(), each.updated()));
         }

@@ -24,6 +24,9 @@ public final class Main {
     }
 
     private static int run(List<String> words) {
+        if (!words.isEmpty() && words.getFirst().equals(AdoptionCommand.NAME)) {
+            return AdoptionCommand.run(words.subList(1, words.size()));
+        }
         try {
             DaemonArguments arguments = DaemonArguments.parse(words);
             if (arguments.help()) {

@@ -87,7 +87,7 @@ public record ManagerApi(RemoteApi api) {
     }
 
     /** Changes an object's spec, and starts over if the object has changed in between. */
-    private void update(String path, Consumer<Map<String, @Nullable Object>> change) throws IOException {
+    public void update(String path, Consumer<Map<String, @Nullable Object>> change) throws IOException {
         for (int attempt = 1; ; attempt++) {
             JsonView object = api.get(path);
             Map<String, @Nullable Object> spec = object.fields("Spec");

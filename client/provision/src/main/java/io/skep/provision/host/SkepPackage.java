@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.ar.ArArchiveInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.compressors.CompressorStreamFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A package from {@code bin/package} that includes Java: a Debian package or an archive.
@@ -89,6 +90,27 @@ public record SkepPackage(Path path, String format, String architecture, String 
             }
         }
         return "";
+    }
+
+    /**
+     * Returns the package for a host, if any. An installation keeps its format. Of several packages, the newest wins,
+     * and then the Debian package.
+     */
+    public static @Nullable SkepPackage choose(List<SkepPackage> packages, HostFacts facts) {
+        String home = facts.daemon().home();
+        SkepPackage best = null;
+        for (SkepPackage candidate : packages) {
+            boolean deb = candidate.format().equals("deb");
+            boolean fits = home.isEmpty() ? !deb || facts.machine().apt() : deb != home.equals("/opt/skep");
+            if (fits
+                    && candidate.architecture().equals(facts.machine().architecture())
+                    && (best == null
+                            || isOlder(best.build(), candidate.build())
+                            || (deb && best.build().equals(candidate.build())))) {
+                best = candidate;
+            }
+        }
+        return best;
     }
 
     /** Returns whether a build is known to be older than another. A build is named after the time when it was made. */

@@ -70,7 +70,7 @@ final class HostPlanner {
                             default -> true;
                         })
                 .toList();
-        SkepPackage skepPackage = host.runsSkep() ? choosePackage(facts) : null;
+        SkepPackage skepPackage = host.runsSkep() ? SkepPackage.choose(local.packages(), facts) : null;
         if (host.runsSkep()) {
             planSoftware(facts, skepPackage, dependencies, steps);
         }
@@ -134,24 +134,6 @@ final class HostPlanner {
     private static boolean hasMoved(HostFacts facts, String address) {
         SwarmFacts swarm = facts.swarm();
         return swarm != null && !swarm.address().isEmpty() && !swarm.address().equals(address);
-    }
-
-    /** An installation keeps its format. Of several packages, the newest wins, and then the Debian package. */
-    private @Nullable SkepPackage choosePackage(HostFacts facts) {
-        String home = facts.daemon().home();
-        SkepPackage best = null;
-        for (SkepPackage candidate : local.packages()) {
-            boolean deb = candidate.format().equals("deb");
-            boolean fits = home.isEmpty() ? !deb || facts.machine().apt() : deb != home.equals("/opt/skep");
-            if (fits
-                    && candidate.architecture().equals(facts.machine().architecture())
-                    && (best == null
-                            || SkepPackage.isOlder(best.build(), candidate.build())
-                            || (deb && best.build().equals(candidate.build())))) {
-                best = candidate;
-            }
-        }
-        return best;
     }
 
     private static void planSoftware(

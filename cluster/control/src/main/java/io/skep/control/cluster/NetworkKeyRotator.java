@@ -9,10 +9,14 @@ import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
 
 /** Rotates the gossip and IPsec encryption keys periodically. The timer restarts with each new leader. */
 public final class NetworkKeyRotator implements Loop {
     public static final Duration PERIOD = Duration.ofHours(12);
+
+    /** A label of the cluster with a time before which the keys are not rotated, so that an adoption can be undone. */
+    public static final String KEEP_UNTIL_LABEL = "io.skep.keep-network-keys-until";
 
     private final IdSource ids;
     private Instant next;
@@ -32,8 +36,17 @@ public final class NetworkKeyRotator implements Loop {
         }
         next = now.plus(PERIOD);
         Cluster cluster = transaction.state().cluster();
-        if (cluster != null) {
+        if (cluster != null && !isKept(cluster, now)) {
             transaction.put(Kind.CLUSTER, NetworkKeys.rotated(cluster, ids));
+        }
+    }
+
+    private static boolean isKept(Cluster cluster, Instant now) {
+        String until = cluster.getSpec().getAnnotations().getLabelsMap().get(KEEP_UNTIL_LABEL);
+        try {
+            return until != null && now.isBefore(Instant.parse(until));
+        } catch (DateTimeParseException _) {
+            return false;
         }
     }
 

@@ -247,6 +247,26 @@ class ClusterCommandsTest {
         assertRotated(before);
     }
 
+    @Test
+    void keepsNetworkKeysUntilTheTimeInTheLabel() {
+        Cluster.Builder adopted =
+                Cluster.newBuilder().setRootCa(RootCA.newBuilder().setCaCert(ROOT));
+        adopted.getSpecBuilder()
+                .getAnnotationsBuilder()
+                .putLabels(
+                        NetworkKeyRotator.KEEP_UNTIL_LABEL,
+                        world.now()
+                                .plus(NetworkKeyRotator.PERIOD)
+                                .plusSeconds(60)
+                                .toString());
+        leader.run(init(adopted));
+        List<EncryptionKey> before = cluster().getNetworkBootstrapKeysList();
+        leader.advance(NetworkKeyRotator.PERIOD.plusSeconds(1));
+        assertThat(cluster().getNetworkBootstrapKeysList()).isEqualTo(before);
+        leader.advance(NetworkKeyRotator.PERIOD);
+        assertRotated(before);
+    }
+
     private void assertRotated(List<EncryptionKey> before) {
         assertKeys();
         List<EncryptionKey> after = cluster().getNetworkBootstrapKeysList();

@@ -180,7 +180,7 @@ public final class RecordJson {
     }
 
     /** Reads the fields of an object. */
-    static <T extends Message> T read(Map<String, @Nullable Object> object, T empty, ApiVersion version) {
+    public static <T extends Message> T read(Map<String, @Nullable Object> object, T empty, ApiVersion version) {
         Message.Builder builder = empty.newBuilderForType();
         fill(builder, object, "", version);
         @SuppressWarnings("unchecked")

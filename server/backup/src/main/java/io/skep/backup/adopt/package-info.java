@@ -1,0 +1,5 @@
+/** Reads the swarm state of a Docker Engine, and turns it into the state that a Skep manager starts with. */
+@NullMarked
+package io.skep.backup.adopt;
+
+import org.jspecify.annotations.NullMarked;

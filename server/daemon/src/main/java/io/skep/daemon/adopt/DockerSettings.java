@@ -1,0 +1,153 @@
+package io.skep.daemon.adopt;
+
+import io.skep.backup.adopt.AdoptionFinding;
+import io.skep.certs.TextDecoder;
+import io.skep.common.JsonTree;
+import io.skep.config.Configuration;
+import io.skep.config.ConfigurationException;
+import io.skep.config.DaemonArguments;
+import io.skep.config.HostEnvironment;
+import io.skep.config.LoadedConfiguration;
+import io.skep.image.oci.OciJson;
+import io.skep.linux.AtomicFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Skep's {@code daemon.json}, extended by those of Docker's settings that it lacks and supports. */
+final class DockerSettings {
+    /** These name Docker's own files and processes. */
+    private static final Set<String> NOT_COPIED =
+            Set.of("data-root", "graph", "exec-root", "pidfile", "containerd", "storage-driver", "storage-opts");
+
+    private final Path skepFile;
+    private final Map<String, @Nullable Object> merged;
+    private final List<AdoptionFinding> findings = new ArrayList<>();
+    private Configuration configuration;
+
+    /** Merges the files, and writes nothing yet. The info has the settings that Docker may have got as flags. */
+    DockerSettings(Path dockerFile, ApiValue info, Path skepFile) throws IOException {
+        this.skepFile = skepFile;
+        this.merged = new TreeMap<>(read(skepFile));
+        this.configuration = Files.exists(skepFile) ? load(skepFile) : resolve(merged);
+        Map<String, @Nullable Object> pending = read(dockerFile);
+        putUnlessEmpty(pending, "labels", info.at("Labels"));
+        putUnlessEmpty(pending, "registry-mirrors", info.at("RegistryConfig", "Mirrors"));
+        putUnlessEmpty(pending, "http-proxy", info.at("HttpProxy"));
+        putUnlessEmpty(pending, "https-proxy", info.at("HttpsProxy"));
+        putUnlessEmpty(pending, "no-proxy", info.at("NoProxy"));
+        // systemd provides the socket.
+        List<String> tcp = new ApiValue(pending.remove("hosts"))
+                .list().stream()
+                        .map(ApiValue::text)
+                        .filter(host -> host.startsWith("tcp://"))
+                        .toList();
+        putUnlessEmpty(pending, "hosts", new ApiValue(tcp));
+        pending.keySet().removeAll(NOT_COPIED);
+        pending.keySet().removeAll(merged.keySet());
+        addSupported(pending)
+                .forEach((key, reason) -> findings.add(
+                        AdoptionFinding.warning("Docker's setting " + key + " is not taken over: " + reason)));
+    }
+
+    /** Reads a configuration as the systemd unit's daemon does. */
+    static Configuration load(Path file) {
+        return LoadedConfiguration.load(
+                        DaemonArguments.parse(List.of("-H", "fd://", "--config-file", file.toString())),
+                        HostEnvironment.ofThisProcess(true))
+                .configuration();
+    }
+
+    Configuration configuration() {
+        return configuration;
+    }
+
+    List<AdoptionFinding> findings() {
+        return findings;
+    }
+
+    void write() throws IOException {
+        List<String> lines = new ArrayList<>();
+        merged.forEach((key, value) -> lines.add("  " + json(key) + ": " + (value == null ? "null" : json(value))));
+        Files.createDirectories(skepFile.getParent());
+        AtomicFiles.write(skepFile, ("{\n" + String.join(",\n", lines) + "\n}\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns the rejected keys with their errors. A key may need others, so they are tried until none is left. */
+    private Map<String, String> addSupported(Map<String, @Nullable Object> pending) throws IOException {
+        if (tryAdd(pending) == null) {
+            return Map.of();
+        }
+        Map<String, String> rejected = new TreeMap<>();
+        for (int before = -1; before != pending.size(); ) {
+            before = pending.size();
+            rejected.clear();
+            for (String key : List.copyOf(pending.keySet())) {
+                // The TLS settings are valid only together.
+                Map<String, @Nullable Object> group = new LinkedHashMap<>(pending);
+                group.keySet().removeIf(other -> !other.equals(key) && !(isTls(key) && isTls(other)));
+                String error = tryAdd(group);
+                if (error == null) {
+                    pending.keySet().removeAll(group.keySet());
+                } else {
+                    rejected.put(key, error);
+                }
+            }
+        }
+        return rejected;
+    }
+
+    private static boolean isTls(String key) {
+        return key.startsWith("tls");
+    }
+
+    private @Nullable String tryAdd(Map<String, @Nullable Object> settings) throws IOException {
+        Map<String, @Nullable Object> candidate = new TreeMap<>(merged);
+        candidate.putAll(settings);
+        try {
+            configuration = resolve(candidate);
+        } catch (ConfigurationException e) {
+            return String.valueOf(e.getMessage()).replaceAll("\\S+\\.json(:\\d+)*:? ?", "");
+        }
+        merged.putAll(settings);
+        return null;
+    }
+
+    private static Configuration resolve(Map<String, @Nullable Object> settings) throws IOException {
+        Path file = Files.createTempFile("skep-daemon", ".json");
+        try {
+            Files.write(file, OciJson.write(settings));
+            return load(file);
+        } finally {
+            Files.delete(file);
+        }
+    }
+
+    /** Docker hides a proxy's password behind xxxxx. */
+    private static void putUnlessEmpty(Map<String, @Nullable Object> settings, String key, ApiValue value) {
+        if (!value.list().isEmpty() || (!value.text().isEmpty() && !value.text().contains("xxxxx"))) {
+            settings.putIfAbsent(key, value.value());
+        }
+    }
+
+    private static Map<String, @Nullable Object> read(Path file) throws IOException {
+        String text = Files.exists(file) ? TextDecoder.decode(Files.readAllBytes(file)) : "";
+        try {
+            return new ApiValue(text.isBlank() ? null : JsonTree.read(text.getBytes(StandardCharsets.UTF_8))).fields();
+        } catch (IOException e) {
+            throw new IOException("failed to read " + file + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static String json(Object value) {
+        return new String(OciJson.write(value), StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,271 @@
+package io.skep.daemon.adopt;
+
+import io.skep.backup.adopt.AdoptedCluster;
+import io.skep.backup.adopt.AdoptionCheck;
+import io.skep.backup.adopt.AdoptionFinding;
+import io.skep.backup.adopt.AdoptionStage;
+import io.skep.backup.adopt.DockerCredentials;
+import io.skep.backup.adopt.DockerSwarm;
+import io.skep.certs.CredentialException;
+import io.skep.certs.PrivateFiles;
+import io.skep.certs.swarm.NodeIdentity;
+import io.skep.certs.swarm.UnlockKey;
+import io.skep.config.Configuration;
+import io.skep.engine.log.LogDrivers;
+import io.skep.linux.AtomicFiles;
+import io.skep.node.AdoptedNode;
+import io.skep.wire.DockerRaftMember;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps of an adoption on one manager host. Each can be repeated after a failure at any point, because the
+ * {@link AdoptionStage} is stored before what it stands for can happen. Docker's files are only read.
+ */
+public final class HostAdoption {
+    private static final Path DIRECTORY = Path.of(AdoptionStage.DIRECTORY);
+    private static final Path STAGE = DIRECTORY.resolve("stage");
+    private static final Path RECORD = DIRECTORY.resolve("docker.json");
+    private static final Path DOCKER_SETTINGS = Path.of("/etc/docker/daemon.json");
+    private static final Path SKEP_SETTINGS = Path.of("/etc/skep/daemon.json");
+    private static final String UNDONE = "undone-";
+    private static final Duration DEMOTION_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration POLL_PERIOD = Duration.ofMillis(200);
+
+    private final OfflineEngine engine;
+    private final @Nullable UnlockKey unlockKey;
+    private final Consumer<AdoptionFinding> report;
+
+    public HostAdoption(OfflineEngine engine, @Nullable UnlockKey unlockKey, Consumer<AdoptionFinding> report) {
+        this.engine = engine;
+        this.unlockKey = unlockKey;
+        this.report = report;
+    }
+
+    /** Runs a step. One that changes the host first waits for any that an interrupted run has left running. */
+    public void run(String step) throws IOException, CredentialException, InterruptedException {
+        if (step.equals("check")) {
+            check();
+            return;
+        }
+        PrivateFiles.createDirectory(DIRECTORY);
+        try (FileChannel file = FileChannel.open(
+                        DIRECTORY.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                var _ = file.lock()) {
+            switch (step) {
+                case "prepare" -> prepare();
+                case "resume" -> resume();
+                case "convert-manager" -> convert(true);
+                case "convert-worker" -> convert(false);
+                case "check-undo" -> checkUndo();
+                case "stop-skep" -> stopSkep();
+                case "start-docker" -> startDocker();
+                default -> throw new IOException("unknown adoption step \"" + step + "\"; install a newer Skep");
+            }
+        }
+    }
+
+    private void check() throws IOException, InterruptedException {
+        DockerHostRecord docker = DockerHostRecord.query();
+        List<String> plugins = LocalApi.get("/plugins").list().stream()
+                .map(plugin -> plugin.text("Name"))
+                .toList();
+        try {
+            DockerCredentials credentials = DockerCredentials.read(docker.swarmDirectory(), unlockKey);
+            AdoptionCheck.run(
+                            DockerSwarm.read(docker.swarmDirectory(), credentials),
+                            new AdoptionCheck.ManagerHost(
+                                    credentials.node().identity().nodeId(), docker.root(), LogDrivers.ALL, plugins))
+                    .forEach(report);
+        } catch (IOException | CredentialException e) {
+            report.accept(AdoptionFinding.blocker(String.valueOf(e.getMessage())));
+        }
+        DockerSettings settings = new DockerSettings(DOCKER_SETTINGS, docker.info(), SKEP_SETTINGS);
+        settings.findings().forEach(report);
+        DockerHostCheck.run(docker, plugins, settings.configuration().dataRoot())
+                .forEach(report);
+    }
+
+    /** Does all that needs no downtime. */
+    private void prepare() throws IOException, InterruptedException {
+        if (stage().compareTo(AdoptionStage.PREPARED) > 0) {
+            return;
+        }
+        EngineUnits.stopSkep();
+        DockerSettings settings = new DockerSettings(DOCKER_SETTINGS, LocalApi.get("/info"), SKEP_SETTINGS);
+        settings.write();
+        engine.use(settings.configuration(), DockerDataCopy::images);
+        enter(AdoptionStage.PREPARED);
+    }
+
+    /** Starts and unlocks the engine that is the node, as is needed after a reboot. */
+    private void resume() throws IOException, InterruptedException {
+        switch (stage()) {
+            case NONE, PREPARED -> EngineUnits.startDocker();
+            case CONVERTED -> EngineUnits.startSkep();
+            case CONVERTING, REVERTING -> {
+                return;
+            }
+        }
+        unlock();
+    }
+
+    private void convert(boolean manager) throws IOException, CredentialException, InterruptedException {
+        Configuration configuration = DockerSettings.load(SKEP_SETTINGS);
+        if (stage() == AdoptionStage.PREPARED) {
+            engine.use(configuration, DockerDataCopy::images);
+            DockerHostRecord docker = DockerHostRecord.query();
+            if (!manager) {
+                awaitWorkerCertificate(docker);
+            }
+            // A rehearsal, so that what can be known to fail does so while Docker still runs.
+            var _ = readIdentity(docker, configuration, manager);
+            docker.write(RECORD);
+            enter(AdoptionStage.CONVERTING);
+        }
+        if (stage() == AdoptionStage.CONVERTING) {
+            DockerHostRecord docker = DockerHostRecord.read(RECORD);
+            EngineUnits.stopDocker();
+            DockerNetworkCleanup.run(docker.bridges());
+            engine.use(configuration, running -> {
+                DockerDataCopy.volumes(running, docker);
+                DockerDataCopy.networks(running, docker, report);
+            });
+            readIdentity(docker, configuration, manager).write();
+            HostCommand.run("sync", "--file-system", configuration.dataRoot().toString());
+            enter(AdoptionStage.CONVERTED);
+        }
+        if (stage() != AdoptionStage.CONVERTED) {
+            throw new IOException("failed to convert the node: its adoption stage is " + stage().text());
+        }
+        resume();
+    }
+
+    private static void awaitWorkerCertificate(DockerHostRecord docker)
+            throws IOException, CredentialException, InterruptedException {
+        long end = System.nanoTime() + DEMOTION_TIMEOUT.toNanos();
+        while (NodeIdentity.of(DockerCredentials.chain(docker.swarmDirectory()).getFirst())
+                .isManager()) {
+            if (System.nanoTime() - end > 0) {
+                throw new IOException("Docker has not completed the demotion of this node; see journalctl -u docker");
+            }
+            Thread.sleep(POLL_PERIOD);
+        }
+    }
+
+    private interface IdentityWriter {
+        void write() throws IOException;
+    }
+
+    private IdentityWriter readIdentity(DockerHostRecord docker, Configuration configuration, boolean manager)
+            throws IOException, CredentialException {
+        DockerCredentials credentials = DockerCredentials.read(docker.swarmDirectory(), unlockKey);
+        ApiValue setup = ApiValue.read(docker.swarmDirectory().resolve("docker-state.json"));
+        String advertised = setup.text("AdvertiseAddr");
+        AdoptedNode node = new AdoptedNode(
+                configuration.dataRoot(),
+                credentials.node(),
+                setup.text("ListenAddr"),
+                advertised.isEmpty() ? docker.info().text("Swarm", "NodeAddr") : advertised,
+                setup.text("DataPathAddr"));
+        if (!manager) {
+            return () -> node.writeWorker(docker.root());
+        }
+        DockerSwarm swarm = DockerSwarm.read(docker.swarmDirectory(), credentials);
+        String nodeId = credentials.node().identity().nodeId();
+        if (!swarm.members().stream().map(DockerRaftMember::getNodeId).toList().equals(List.of(nodeId))) {
+            throw new IOException("the swarm still has other managers, which would compete with Skep for the workers");
+        }
+        return () -> node.writeManager(AdoptedCluster.prepare(swarm.state(), nodeId, Instant.now()));
+    }
+
+    /** Checks that Docker can be the manager again, on the host that has its Raft log. */
+    private void checkUndo() throws IOException, CredentialException {
+        if (stage().compareTo(AdoptionStage.CONVERTING) < 0) {
+            return;
+        }
+        Path swarm = DockerHostRecord.read(RECORD).swarmDirectory();
+        DockerCredentials credentials = DockerCredentials.read(swarm, unlockKey);
+        var _ = DockerSwarm.read(swarm, credentials);
+        if (credentials.node().leaf().getNotAfter().toInstant().isBefore(Instant.now())) {
+            report.accept(AdoptionFinding.blocker("Docker's manager certificate has expired since the adoption"));
+        }
+        if (stage() == AdoptionStage.CONVERTED) {
+            Path skep = DockerSettings.load(SKEP_SETTINGS).dataRoot().resolve("swarm");
+            if (!DockerCredentials.root(skep).equals(credentials.node().root())) {
+                report.accept(AdoptionFinding.blocker(
+                        "the root CA was rotated since the adoption, so no worker would trust Docker's manager"));
+            }
+        }
+        Instant stopped = Files.getLastModifiedTime(RECORD).toInstant();
+        if (stopped.plus(AdoptedCluster.UNDO_PERIOD).isBefore(Instant.now())) {
+            report.accept(AdoptionFinding.warning("the network keys were rotated since the adoption on "
+                    + stopped.truncatedTo(ChronoUnit.SECONDS) + "; restart Docker on each worker afterwards"));
+        }
+    }
+
+    private void stopSkep() throws IOException, InterruptedException {
+        if (stage().compareTo(AdoptionStage.CONVERTING) >= 0) {
+            enter(AdoptionStage.REVERTING);
+            EngineUnits.stopSkep();
+        }
+    }
+
+    private void startDocker() throws IOException, InterruptedException {
+        if (stage() == AdoptionStage.REVERTING) {
+            setSkepDataAside();
+        } else if (stage().compareTo(AdoptionStage.PREPARED) > 0) {
+            throw new IOException("failed to start Docker: Skep has not been stopped");
+        }
+        EngineUnits.startDocker();
+        unlock();
+        AtomicFiles.delete(STAGE);
+    }
+
+    /** Keeps all that Skep has stored, where a later adoption does not take it for its own. */
+    private void setSkepDataAside() throws IOException {
+        Path dataRoot = DockerSettings.load(SKEP_SETTINGS).dataRoot();
+        // A repeated step gets the same name.
+        Instant undone = Files.getLastModifiedTime(RECORD).toInstant().truncatedTo(ChronoUnit.SECONDS);
+        Path kept = dataRoot.resolve(UNDONE + undone.toString().replace(":", ""));
+        PrivateFiles.createDirectory(kept);
+        try (Stream<Path> entries = Files.list(dataRoot)) {
+            for (Path entry : entries.toList()) {
+                String name = entry.getFileName().toString();
+                if (!entry.equals(DIRECTORY) && !name.startsWith(UNDONE) && !name.equals("lost+found")) {
+                    PrivateFiles.move(entry, kept.resolve(name));
+                }
+            }
+        }
+        report.accept(AdoptionFinding.note("what was written to volumes under Skep is in " + kept + "/engine/volumes"));
+    }
+
+    private void unlock() throws IOException {
+        if (LocalApi.get("/info").text("Swarm", "LocalNodeState").equals("locked")) {
+            if (unlockKey == null) {
+                throw new IOException("the manager is locked; set SKEP_UNLOCK_KEY or use --unlock-key-file");
+            }
+            LocalApi.post("/swarm/unlock", Map.of("UnlockKey", unlockKey.text()));
+        }
+    }
+
+    private static AdoptionStage stage() throws IOException {
+        return AdoptionStage.parse(Files.exists(STAGE) ? Files.readString(STAGE) : "");
+    }
+
+    private static void enter(AdoptionStage stage) throws IOException {
+        AtomicFiles.write(STAGE, (stage.text() + "\n").getBytes(StandardCharsets.US_ASCII));
+    }
+}

@@ -1,0 +1,15 @@
+package io.skep.daemon.adopt;
+
+import io.skep.config.Configuration;
+import io.skep.engine.Engine;
+import java.io.IOException;
+
+/** Runs Skep's engine on the data directory of a stopped daemon, without an API and outside any swarm. */
+public interface OfflineEngine {
+    /** What to do while the engine runs. */
+    interface Work {
+        void run(Engine engine) throws IOException, InterruptedException;
+    }
+
+    void use(Configuration configuration, Work work) throws IOException, InterruptedException;
+}

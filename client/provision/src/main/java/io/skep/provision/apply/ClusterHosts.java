@@ -8,6 +8,7 @@ import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterFacts;
 import io.skep.provision.plan.Observation;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The connections to the hosts of the cluster file during one command. A host that fails is left out from then on. */
 public final class ClusterHosts implements AutoCloseable {
+    private static final String PENDING = "pending";
+    private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(20);
+
     private final List<InventoryHost> hosts;
     private final HostConnector connector;
     private final Map<InventoryHost, HostDriver> drivers = new ConcurrentHashMap<>();
@@ -42,11 +46,26 @@ public final class ClusterHosts implements AutoCloseable {
                     if (!drivers.containsKey(host)) {
                         drivers.put(host, connector.connect(host.target(), host.engine()));
                     }
-                    found.put(host, driver(host).observe());
+                    found.put(host, observeSettled(driver(host)));
                 }));
         Map<InventoryHost, HostFacts> facts = new LinkedHashMap<>();
         hosts.stream().filter(found::containsKey).forEach(host -> facts.put(host, found.get(host)));
         return new Observation(facts, failures(), observeCluster(facts));
+    }
+
+    /** Gives a daemon time to finish the init or join of an interrupted run, or its own start. */
+    private static HostFacts observeSettled(HostDriver driver) throws IOException {
+        HostFacts facts = driver.observe();
+        if (facts.swarm() == null || !facts.swarm().state().equals(PENDING)) {
+            return facts;
+        }
+        try {
+            HostTasks.await(
+                    SETTLE_TIMEOUT, () -> SwarmFacts.read(driver.api()).state().equals(PENDING) ? PENDING : "");
+        } catch (IOException _) {
+            // It finds no manager, which the plan deals with.
+        }
+        return driver.observe();
     }
 
     private @Nullable ClusterFacts observeCluster(Map<InventoryHost, HostFacts> facts) {

@@ -1,6 +1,7 @@
 package io.skep.provision.apply;
 
 import io.skep.common.JsonTree;
+import io.skep.provision.host.LinuxDockerHost;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.ssh.JsonView;
 import io.skep.provision.ssh.RemoteApi;
@@ -116,13 +117,20 @@ final class ClusterProof {
         HostPlan host = ring.get(index);
         int next = (index + 1) % ring.size();
         int last = (index + 2) % ring.size();
+        boolean hasMesh = hasMesh(host);
+        HostPlan entry = hasMesh
+                ? host
+                : ring.stream()
+                        .filter(other -> other.host().runsSkep())
+                        .findFirst()
+                        .orElse(host);
         // Behind NAT, the advertised address is not the host's.
-        String address = host.facts().machine().owns(host.address())
-                ? host.address()
-                : host.facts().machine().sshAddress();
+        String address = entry.facts().machine().owns(entry.address())
+                ? entry.address()
+                : entry.facts().machine().sshAddress();
         progress.status(host.host().name(), "testing the routing mesh and the overlay network");
         HostTasks.await(timeout, () -> {
-            String response = hosts.driver(host.host()).request(address, ports.get(next), "relay");
+            String response = hosts.driver(entry.host()).request(address, ports.get(next), "relay");
             if (response.equals(next + " " + last)) {
                 return "";
             }
@@ -134,7 +142,24 @@ final class ClusterProof {
                                     + ring.get(next).host().name())
                     + "; run skep net check there";
         });
-        progress.status(host.host().name(), "ready: runs tasks; overlay network and routing mesh work");
+        progress.status(
+                host.host().name(),
+                hasMesh
+                        ? "ready: runs tasks; overlay network and routing mesh work"
+                        : "ready: runs tasks; overlay network works; routing mesh only through other nodes");
+        if (!hasMesh) {
+            progress.note(
+                    "warning: the kernel of " + host.host().name() + " has no IPVS (module ip_vs), so Docker there"
+                            + " serves neither published ports nor virtual IPs");
+        }
+    }
+
+    /** Docker's load balancer needs IPVS, whose module it has loaded by now if there is one. */
+    private boolean hasMesh(HostPlan host) throws IOException {
+        return !(hosts.driver(host.host()) instanceof LinuxDockerHost docker)
+                || docker.shell()
+                        .run("[ ! -e /proc/net/ip_vs ] || echo yes\n", Map.of(), timeout)
+                        .contains("yes");
     }
 
     private Map<String, Object> service(List<HostPlan> ring, int index, String image) {
@@ -152,7 +177,7 @@ final class ClusterProof {
                         "--accept",
                         "--inetd",
                         "--setenv=NODE=" + index,
-                        "--setenv=NEXT=" + name + "-" + (index + 1) % ring.size(),
+                        "--setenv=NEXT=tasks." + name + "-" + (index + 1) % ring.size(),
                         "/bin/bash",
                         "--norc",
                         "-c",

@@ -2,7 +2,7 @@
 # Replaces the daemon's configuration and certificates. With RESTART, restarts the daemon, and puts the previous files
 # back if it does not start. An empty value removes its file, except for daemon.json.
 lock
-drop_in=/etc/systemd/system/$UNIT.service.d/zz-skep.conf
+override=/etc/systemd/system/$UNIT.service.d/zz-skep.conf
 saved=${state:?}/$UNIT.saved
 
 # usage: put FILE MODE CONTENT
@@ -16,7 +16,7 @@ put() {
 }
 each_file() {
   for path in "$CONFIG_DIR/daemon.json" "$CONFIG_DIR/certs/ca.pem" "$CONFIG_DIR/certs/server-cert.pem" \
-    "$CONFIG_DIR/certs/server-key.pem" "$state/$UNIT.json" "$drop_in"; do
+    "$CONFIG_DIR/certs/server-key.pem" "$state/$UNIT.json" "$override"; do
     "$1" "$path" "$saved/${path##*/}"
   done
 }
@@ -39,7 +39,7 @@ put "$CONFIG_DIR/certs/server-key.pem" 600 "$KEY"
 put "$CONFIG_DIR/certs/server-cert.pem" 644 "$CERTIFICATE"
 put "$state/$UNIT.json" 600 "$MANAGED"
 put "$CONFIG_DIR/daemon.json" "$(stat -c %a "$CONFIG_DIR/daemon.json" 2>/dev/null || echo 644)" "$DAEMON_JSON"
-put "$drop_in" 644 "$DROP_IN"
+put "$override" 644 "$DROP_IN"
 if [ -n "$RESTART" ]; then
   [ "$UNIT" != skepd ] || quietly skepd --validate || give_up untouched
   restart_daemon || give_up restarted

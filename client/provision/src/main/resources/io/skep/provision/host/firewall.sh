@@ -7,8 +7,8 @@ if [ "$FIREWALL" = firewalld ]; then
   add() { quietly firewall-cmd --permanent "$@" && quietly firewall-cmd "$@"; }
   # firewalld's own chain rejects forwarded packets, and accepts no rules from skepd.
   if [ "$UNIT" = skepd ]; then
-    for link in skep+ docker_gwbridge; do
-      firewall-cmd --quiet --get-zone-of-interface="$link" 2>/dev/null || add --zone=trusted --add-interface="$link"
+    for bridge in skep+ docker_gwbridge; do
+      firewall-cmd --quiet --get-zone-of-interface="$bridge" 2>/dev/null || add --zone=trusted --add-interface="$bridge"
     done
   fi
 fi

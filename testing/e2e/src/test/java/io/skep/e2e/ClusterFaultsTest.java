@@ -1,0 +1,267 @@
+package io.skep.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/** The scenarios of {@code skep cluster} that are too long for every test run. {@code bin/cluster-faults} runs them. */
+@Tag("privileged")
+@EnabledIfSystemProperty(named = "skep.cluster.faults", matches = "true")
+final class ClusterFaultsTest {
+    private static final String RELEASE = "dc20863";
+
+    /** Returns a copy of the current packages, which a later build does not delete. */
+    private static Path packages(DebianLab lab) {
+        lab.shell("mkdir current; cp " + DebianLab.packages() + "/skep-*64.* current")
+                .expect();
+        return lab.laptop().resolve("current");
+    }
+
+    /** Returns a Debian package that is the current one after some lines of bash have changed its tree. */
+    private static Path variant(DebianLab lab, String name, String change) {
+        lab.shell("""
+                mkdir %1$s
+                deb=$(basename current/*.deb)
+                dpkg-deb -R current/$deb tree
+                (cd tree; %2$s)
+                dpkg-deb -Znone --build tree %1$s/$deb
+                rm -r tree
+                """.formatted(name, change)).expect();
+        return lab.laptop().resolve(name);
+    }
+
+    private static Path released(DebianLab lab) {
+        Path tree = Path.of(System.getProperty("skep.newer.docker")).resolveSibling("skep-" + RELEASE);
+        Shell.run(
+                        Duration.ofMinutes(15),
+                        Map.of(),
+                        List.of(System.getProperty("skep.home") + "/bin/lib/released", RELEASE, tree.toString()))
+                .expect();
+        return variant(lab, RELEASE, """
+                old=%s home=usr/lib/skep
+                mkdir $home/old
+                mv $home/packed/*/java $home/old/
+                cp -r $old/target/dist/current/{lib,native} $home/old/
+                rm -r $home/packed/*
+                mv $home/old $home/packed/1000000000000000000
+                cp -r $old/bin $old/packaging $home/
+                install -m 755 $old/packaging/debian/{postinst,prerm,postrm} DEBIAN/
+                sed -i 's/^Version:.*/Version: 0.0.1/' DEBIAN/control
+                """.formatted(tree));
+    }
+
+    private static List<String> onEach(List<DebianHost> hosts, String lines) {
+        return hosts.stream().map(host -> host.shell(lines).expect()).toList();
+    }
+
+    private static String request(DebianHost host) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(host.address(), 8080), 5000);
+            socket.setSoTimeout(10_000);
+            socket.getOutputStream().write("GET /name HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            return response.contains("200 OK") ? "" : host.name() + ": " + response;
+        } catch (IOException e) {
+            return host.name() + ": " + e;
+        }
+    }
+
+    @Test
+    void upgradesTheLastReleaseUnderTrafficAndRollsBackAFailure() throws IOException {
+        try (DebianLab lab = new DebianLab("clu", "10.62.72")) {
+            ProvisionedLab laptop = new ProvisionedLab(lab);
+            List<DebianHost> hosts = lab.addBare(1, 2, 3, 4);
+            Path current = packages(lab);
+            Path old = released(lab);
+            // The new daemon starts, opens the data, and then fails.
+            Path broken = variant(
+                    lab,
+                    "broken",
+                    "sed -i '/^ExecStart=/a ExecStartPost=/bin/false' usr/lib/systemd/system/skepd.service");
+            laptop.run(
+                    0,
+                    "skep cluster init "
+                            + String.join(
+                                    " ", hosts.stream().map(DebianHost::name).toList()));
+            laptop.apply(0, old, "");
+            hosts.forEach(host ->
+                    host.dockerAsRoot("load", "-i", lab.image().toString()).expect());
+            laptop.docker("service create --quiet --name web --mode global --no-resolve-image -p 8080:80 bb:1"
+                    + " sh -c 'mkdir /www; hostname >/www/name; exec httpd -f -h /www'");
+            Await.until(
+                    "the mesh serves web",
+                    Duration.ofMinutes(1),
+                    () -> hosts.stream().allMatch(host -> request(host).isEmpty()),
+                    () -> "");
+            String containers = lab.network().cli() + " ps -q --no-trunc --filter name=web";
+            String build = "cat /usr/lib/skep/program/current";
+            List<String> containersBefore = onEach(hosts, containers);
+            List<String> oldBuilds = onEach(hosts, build);
+
+            List<String> failures = new CopyOnWriteArrayList<>();
+            AtomicInteger requests = new AtomicInteger();
+            try (ScheduledExecutorService client = Executors.newSingleThreadScheduledExecutor()) {
+                var _ = client.scheduleWithFixedDelay(
+                        () -> {
+                            String failure = request(hosts.get(requests.getAndIncrement() % hosts.size()));
+                            if (!failure.isEmpty()) {
+                                failures.add(Instant.now() + " " + failure);
+                            }
+                        },
+                        0,
+                        50,
+                        TimeUnit.MILLISECONDS);
+
+                String failed = laptop.apply(1, broken, "");
+                assertThat(failed).contains("the upgrade failed and was rolled back");
+                assertThat(failed.lines().filter(line -> line.endsWith(": upgrading")))
+                        .hasSize(1);
+                assertThat(onEach(hosts, build)).isEqualTo(oldBuilds);
+                String leader = laptop.run(0, "skep cluster status")
+                        .lines()
+                        .filter(line -> line.contains("leader"))
+                        .findFirst()
+                        .orElseThrow()
+                        .split(" ", -1)[0];
+
+                laptop.killApplyAt(": upgrading", current, "");
+                List<String> order = laptop.apply(0, current, "")
+                        .lines()
+                        .filter(line -> line.endsWith(": upgraded"))
+                        .map(line -> line.substring(0, line.indexOf(':')))
+                        .toList();
+                assertThat(order).hasSize(4).endsWith(leader, hosts.get(3).name());
+            }
+
+            System.out.println(requests + " requests, " + failures.size() + " failed");
+            assertThat(failures).isEmpty();
+            assertThat(onEach(hosts, containers)).isEqualTo(containersBefore).doesNotContain("");
+            assertThat(onEach(hosts, build)).doesNotContainAnyElementsOf(oldBuilds);
+            assertThat(
+                            laptop.run(
+                                    0,
+                                    "cd .skep/clusters/home; age -d -i backup-key.txt $(ls backups/*.tar.gz.age | head -n 1) | tar -tz"))
+                    .contains("swarm/raft/");
+            assertThat(laptop.docker("info --format '{{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}'"))
+                    .isEqualTo("5s");
+            assertThat(laptop.run(0, "skep volume policy --context home")).isEqualTo("pinned");
+        }
+    }
+
+    @Test
+    void finishesAfterAKillInEachPhaseAndFollowsEdits() throws IOException {
+        try (DebianLab lab = new DebianLab("clk", "10.62.73")) {
+            ProvisionedLab laptop = new ProvisionedLab(lab);
+            List<DebianHost> hosts = new ArrayList<>(lab.addBare(1, 2));
+            hosts.addAll(lab.addWithDocker(3));
+            Path archive =
+                    Path.of(lab.shell("ls " + packages(lab) + "/*.tar.gz").expect());
+            hosts.get(1).shell("ufw allow 22/tcp; ufw --force enable").expect();
+            hosts.get(1)
+                    .shell("echo pi:secret | chpasswd; sed -i s/NOPASSWD:// /etc/sudoers.d/pi")
+                    .expect();
+            String manager = "address: " + hosts.get(0).name() + ", role: manager";
+            String docker = "address: " + hosts.get(2).address() + ", engine: docker";
+            laptop.write("", manager, "address: pi@" + hosts.get(1).address());
+            assertThat(laptop.run(1, "skep cluster status")).contains("--ask-sudo-password");
+            assertThat(laptop.run(1, "SKEP_SUDO_PASSWORD=secret skep cluster status"))
+                    .doesNotContain("unreachable");
+
+            laptop.write("", manager, "address: " + hosts.get(1).address(), docker);
+            hosts.get(2).shell("systemctl stop ssh").expect();
+            for (String phase : List.of(
+                    "opening the firewall",
+                    "uploading",
+                    "installing Skep",
+                    "creating the cluster",
+                    "joining as a worker")) {
+                laptop.killApplyAt(": " + phase, archive, "");
+            }
+            assertThat(laptop.apply(1, archive, "")).contains(hosts.get(2).address() + ": unreachable");
+            assertThat(laptop.nodes()).hasSize(2);
+            hosts.get(2).shell("systemctl start ssh").expect();
+            laptop.killApplyAt(": configuring and starting the daemon", archive, "");
+            laptop.killApplyAt(": testing the routing mesh", archive, "");
+            laptop.apply(0, archive, "");
+            assertThat(laptop.nodes()).hasSize(3).allMatch(node -> node.contains("Ready"));
+            assertThat(laptop.docker("service ls -q")).isEmpty();
+            assertThat(laptop.run(0, "skep cluster plan --package " + archive)).isEqualTo("No changes.");
+
+            String certificate =
+                    "cat /etc/skep/certs/server-cert.pem /etc/docker/certs/server-cert.pem 2>/dev/null || true";
+            List<String> certificates = onEach(hosts, certificate);
+            hosts.get(1).shell("ip address add 10.62.73.102/24 dev eth0").expect();
+            hosts.get(2).shell("ip address add 10.62.73.103/24 dev eth0").expect();
+            laptop.write(
+                    "backup: {repository: /srv/backups, keep-last: 5}",
+                    manager,
+                    "address: 10.62.73.102",
+                    "address: 10.62.73.103, engine: docker");
+            laptop.killApplyAt(": restarting with the new configuration", archive, "--renew-certificates");
+            laptop.apply(0, archive, "");
+            assertThat(onEach(hosts, certificate)).doesNotContainAnyElementsOf(certificates);
+            assertThat(laptop.nodes()).hasSize(3);
+            for (int i = 1; i <= 2; i++) {
+                assertThat(laptop.run(
+                                0,
+                                lab.network().cli() + " --context home-"
+                                        + hosts.get(i).name() + " info --format '{{.Swarm.NodeAddr}}'"))
+                        .isEqualTo("10.62.73.10" + (i + 1));
+            }
+            assertThat(laptop.run(0, "skep backup status --context home")).contains("/srv/backups");
+            assertThat(laptop.run(0, "skep cluster plan --package " + archive)).isEqualTo("No changes.");
+
+            laptop.run(0, "skep cluster reset --yes --volumes");
+            assertThat(hosts.get(0)
+                            .shell("test ! -e /opt/skep -a ! -e /var/lib/skep/engine")
+                            .status())
+                    .isZero();
+        }
+    }
+
+    /** The hosts share this machine's processors, so each installation also waits, as a board does for its own. */
+    @Test
+    void measuresThreeAndTenHosts() throws IOException {
+        for (int count : List.of(3, 10)) {
+            try (DebianLab lab = new DebianLab("clt", "10.62.74")) {
+                ProvisionedLab laptop = new ProvisionedLab(lab);
+                List<DebianHost> hosts =
+                        lab.addBare(IntStream.rangeClosed(1, count).toArray());
+                var _ = packages(lab);
+                Path slow = variant(lab, "slow", "sed -i '1a sleep 60' DEBIAN/postinst");
+                laptop.run(
+                        0,
+                        "skep cluster init "
+                                + String.join(
+                                        " ",
+                                        hosts.stream().map(DebianHost::name).toList()));
+                long start = System.nanoTime();
+                laptop.apply(0, slow, "");
+                long installed = System.nanoTime();
+                assertThat(laptop.apply(0, slow, "")).startsWith("No changes.");
+                System.out.printf(
+                        "%d hosts: %.1f s from nothing, %.1f s without changes%n",
+                        count, (installed - start) / 1e9, (System.nanoTime() - installed) / 1e9);
+                assertThat(laptop.nodes()).hasSize(count);
+            }
+        }
+    }
+}

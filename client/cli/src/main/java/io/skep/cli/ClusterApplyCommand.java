@@ -42,6 +42,10 @@ final class ClusterApplyCommand implements Callable<Integer> {
                 ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal))) {
             Provisioner provisioner = planOptions.provisioner(terminal, options.file(), inventory, hosts, progress);
             ClusterPlan plan = provisioner.plan();
+            if (planOptions.makeMissingPackages(terminal, inventory, plan)) {
+                provisioner = planOptions.provisioner(terminal, options.file(), inventory, hosts, progress);
+                plan = provisioner.plan();
+            }
             progress.print(plan);
             if (!plan.problems().isEmpty()) {
                 progress.printFailures(plan.failed());

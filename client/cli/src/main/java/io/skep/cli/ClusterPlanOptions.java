@@ -9,16 +9,24 @@ import io.skep.provision.inventory.Inventory;
 import io.skep.provision.plan.PlanOptions;
 import java.io.IOException;
 import java.net.URISyntaxException;
+import io.skep.provision.plan.ClusterPlan;
+import io.skep.provision.plan.HostStep;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that {@code skep cluster plan} and {@code apply} share. */
 final class ClusterPlanOptions {
+    private static final String OWN_PACKAGES = "bin/lib/own-packages";
+
+    private final List<SkepPackage> made = new ArrayList<>();
+
     @Option(
             names = "--package",
             paramLabel = "PATH",
@@ -68,7 +76,7 @@ final class ClusterPlanOptions {
                         terminal.clock(),
                         renew),
                 ClusterOptions.contexts(terminal, inventory.name()),
-                findPackages(packages, file),
+                Stream.concat(findPackages(packages, file).stream(), made.stream()).toList(),
                 terminal.environment(),
                 terminal.clock(),
                 timeout);
@@ -88,9 +96,43 @@ final class ClusterPlanOptions {
         return found;
     }
 
+    /**
+     * Makes packages of this Skep for the next {@link #provisioner}, if the plan lacks one and the user named none.
+     * Returns whether it did.
+     */
+    boolean makeMissingPackages(CommandContext terminal, Inventory inventory, ClusterPlan plan) throws IOException {
+        Path home = home();
+        if (home == null
+                || !Files.isExecutable(home.resolve(OWN_PACKAGES))
+                || !packages.isEmpty()
+                || plan.with(HostStep.INSTALL).stream().allMatch(host -> host.skepPackage() != null)) {
+            return false;
+        }
+        terminal.out().println("No package for some hosts was found, so one is made of " + home + ".");
+        Path directory = ClusterOptions.directory(terminal, inventory.name()).path().resolve("packages");
+        Process script = new ProcessBuilder(home.resolve(OWN_PACKAGES).toString(), directory.toString())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (script.onExit().join().exitValue() != 0) {
+            throw new IOException("failed to make a package; build one with bin/package, and name it with --package");
+        }
+        made.addAll(SkepPackage.find(Path.of(output.strip())));
+        return true;
+    }
+
     private static List<Path> defaultDirectories(Path file) throws IOException {
-        List<Path> directories = new ArrayList<>(
-                List.of(file.toAbsolutePath().resolveSibling(".").normalize()));
+        List<Path> directories = new ArrayList<>();
+        directories.add(file.toAbsolutePath().resolveSibling(".").normalize());
+        Path home = home();
+        if (home != null) {
+            directories.addAll(List.of(home, home.resolve("target")));
+        }
+        return directories.stream().filter(Files::isDirectory).distinct().toList();
+    }
+
+    /** Returns the source tree or the installation that this command runs from. */
+    private static @Nullable Path home() throws IOException {
         try {
             Path home = Path.of(ClusterPlanOptions.class
                     .getProtectionDomain()
@@ -100,12 +142,9 @@ final class ClusterPlanOptions {
             while (home != null && !Files.isRegularFile(home.resolve("bin").resolve("skep"))) {
                 home = home.getParent();
             }
-            if (home != null) {
-                directories.addAll(List.of(home, home.resolve("target")));
-            }
+            return home;
         } catch (URISyntaxException e) {
             throw new IOException("failed to find the directory of skep; use --package", e);
         }
-        return directories.stream().filter(Files::isDirectory).distinct().toList();
     }
 }

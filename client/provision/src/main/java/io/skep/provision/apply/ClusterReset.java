@@ -1,7 +1,9 @@
 package io.skep.provision.apply;
 
 import io.skep.provision.host.DaemonFiles;
+import io.skep.provision.host.GlusterHost;
 import io.skep.provision.host.HostDriver;
+import io.skep.provision.host.LinuxHost;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.InventoryHost;
@@ -57,6 +59,9 @@ public final class ClusterReset {
                 facts,
                 new DaemonFiles(DaemonSettings.original(facts.daemon()).values(), Map.of(), "", "", ""),
                 volumes);
+        if (driver instanceof LinuxHost linux) {
+            new GlusterHost(linux).unmount();
+        }
         progress.status(host.name(), volumes ? "reset" : "reset; volumes kept");
     }
 }

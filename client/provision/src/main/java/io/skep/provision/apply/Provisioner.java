@@ -6,6 +6,7 @@ import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SkepPackage;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.StorageSection;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import io.skep.provision.plan.ClusterPlanner;
@@ -75,13 +76,19 @@ public final class Provisioner {
                 certificates.current(),
                 certificates.hasClient() ? local.contexts().current(certificates.client()) : Map.of(),
                 local.contexts().names(false));
-        return ClusterPlanner.plan(inventory, hosts.observe(), state, options);
+        ClusterPlan plan = ClusterPlanner.plan(inventory, hosts.observe(), state, options);
+        StorageSection storage = inventory.storage();
+        return storage == null ? plan : ClusterStorage.observe(storage, hosts, plan).extendedPlan();
     }
 
     /** Carries out a plan without problems. The hosts that fail on their own are in {@link ClusterHosts#failures}. */
     public void apply(ClusterPlan first) throws IOException {
         ClusterPlan plan = first;
         local.certificates().issue(plan.hosts());
+        StorageSection storage = inventory.storage();
+        if (storage != null && plan.steps().containsKey(ClusterStep.STORAGE)) {
+            ClusterStorage.observe(storage, hosts, plan).apply(progress);
+        }
         List<HostPlan> unprepared =
                 plan.hosts().stream().filter(Provisioner::needsPreparation).toList();
         if (!unprepared.isEmpty()) {

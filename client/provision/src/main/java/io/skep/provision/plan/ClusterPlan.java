@@ -26,6 +26,7 @@ public record ClusterPlan(
         Map<String, String> contexts) {
     /** A kind of change to the cluster as a whole. */
     public enum ClusterStep {
+        STORAGE,
         BACK_UP,
         RESTORE_HEARTBEAT,
         VOLUME_POLICY,

@@ -6,11 +6,11 @@ import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.apply.Provisioner;
 import io.skep.provision.host.SkepPackage;
 import io.skep.provision.inventory.Inventory;
+import io.skep.provision.plan.ClusterPlan;
+import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.PlanOptions;
 import java.io.IOException;
 import java.net.URISyntaxException;
-import io.skep.provision.plan.ClusterPlan;
-import io.skep.provision.plan.HostStep;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +76,8 @@ final class ClusterPlanOptions {
                         terminal.clock(),
                         renew),
                 ClusterOptions.contexts(terminal, inventory.name()),
-                Stream.concat(findPackages(packages, file).stream(), made.stream()).toList(),
+                Stream.concat(findPackages(packages, file).stream(), made.stream())
+                        .toList(),
                 terminal.environment(),
                 terminal.clock(),
                 timeout);
@@ -109,7 +110,8 @@ final class ClusterPlanOptions {
             return false;
         }
         terminal.out().println("No package for some hosts was found, so one is made of " + home + ".");
-        Path directory = ClusterOptions.directory(terminal, inventory.name()).path().resolve("packages");
+        Path directory =
+                ClusterOptions.directory(terminal, inventory.name()).path().resolve("packages");
         Process script = new ProcessBuilder(home.resolve(OWN_PACKAGES).toString(), directory.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

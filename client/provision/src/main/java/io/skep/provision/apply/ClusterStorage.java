@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Plans and applies the {@code storage} section: a GlusterFS volume on three hosts, which all Linux hosts mount. It never
- * moves or deletes a replica.
+ * Plans and applies the {@code storage} section: a GlusterFS volume on three hosts, which all Linux hosts mount. It
+ * never moves or deletes a replica.
  */
 final class ClusterStorage {
     private record Member(HostPlan host, GlusterHost gluster, GlusterHost.Facts facts, boolean server) {
@@ -177,7 +177,8 @@ final class ClusterStorage {
     }
 
     private void run(Predicate<Member> where, HostTasks.Work<Member> work) throws IOException {
-        HostTasks.parallel(members.stream().filter(where).filter(this::isWorking).toList(), work)
+        HostTasks.parallel(
+                        members.stream().filter(where).filter(this::isWorking).toList(), work)
                 .forEach((member, reason) -> hosts.leaveOut(member.host().host(), reason));
     }
 

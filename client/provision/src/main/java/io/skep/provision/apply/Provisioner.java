@@ -78,7 +78,9 @@ public final class Provisioner {
                 local.contexts().names(false));
         ClusterPlan plan = ClusterPlanner.plan(inventory, hosts.observe(), state, options);
         StorageSection storage = inventory.storage();
-        return storage == null ? plan : ClusterStorage.observe(storage, hosts, plan).extendedPlan();
+        return storage == null
+                ? plan
+                : ClusterStorage.observe(storage, hosts, plan).extendedPlan();
     }
 
     /** Carries out a plan without problems. The hosts that fail on their own are in {@link ClusterHosts#failures}. */

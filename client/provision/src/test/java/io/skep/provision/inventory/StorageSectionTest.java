@@ -35,7 +35,9 @@ class StorageSectionTest {
             {hosts: [oak, elm, ash], brick: /mnt/skep/data} | overlap
             """)
     void rejectsWithTheLine(String storage, String message) {
-        assertThatThrownBy(() -> read(storage)).hasMessageContaining("cluster.yaml:3").hasMessageContaining(message);
+        assertThatThrownBy(() -> read(storage))
+                .hasMessageContaining("cluster.yaml:3")
+                .hasMessageContaining(message);
     }
 
     private Inventory read(String storage) throws IOException {

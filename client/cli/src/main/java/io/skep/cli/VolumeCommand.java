@@ -33,6 +33,7 @@ final class VolumeCommand implements Runnable {
                 .addSubcommand(new VolumeAdoptCommand(terminal))
                 .addSubcommand(new VolumeInspectCommand(terminal))
                 .addSubcommand(new VolumeListCommand(terminal))
+                .addSubcommand(new VolumeMoveCommand(terminal))
                 .addSubcommand(new VolumePolicyCommand(terminal))
                 .addSubcommand(new VolumeReleaseCommand(terminal))
                 .addSubcommand(new VolumeRestoreCommand(terminal))

@@ -68,6 +68,7 @@ final class RoutePermissions {
                 "GET /skep/volume-policy",
                 "GET /skep/volumes",
                 "GET /skep/volumes/{name}",
+                "GET /skep/volumes/{name}/move",
                 "GET /skep/why/{name...}");
         put(
                 Permission.OPERATE,
@@ -146,6 +147,8 @@ final class RoutePermissions {
                 "POST /skep/volume-policy",
                 "DELETE /skep/volumes/{name}",
                 "POST /skep/volumes/{name}/adopt",
+                "POST /skep/volumes/{name}/move",
+                "DELETE /skep/volumes/{name}/move",
                 "POST /skep/volumes/{name}/release",
                 "GET /system/df",
                 "GET /swarm",

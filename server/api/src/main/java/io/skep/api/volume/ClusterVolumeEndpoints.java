@@ -58,6 +58,7 @@ public final class ClusterVolumeEndpoints {
         router.add("DELETE", "/skep/volumes/{name}", this::remove);
         router.add("POST", "/skep/volumes/{name}/release", this::release);
         router.add("POST", "/skep/volumes/{name}/adopt", this::adopt);
+        new VolumeMoveEndpoints(clusterProvider).addTo(router);
     }
 
     static ApiException notFound(String name) {

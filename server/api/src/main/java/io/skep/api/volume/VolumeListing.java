@@ -72,6 +72,11 @@ final class VolumeListing {
             item.text("Node", copy.node());
             item.text("NodeID", copy.nodeId());
             item.text("Status", copy.status());
+            if (volume != null) {
+                volume.getStaleCopiesList().stream()
+                        .filter(stale -> stale.getNodeId().equals(copy.nodeId()) && stale.hasExpiresAt())
+                        .forEach(stale -> item.time("ExpiresAt", stale.getExpiresAt()));
+            }
             LocalVolume local = copy.local();
             if (local != null && local.hasSizeBytes()) {
                 item.number("Size", local.getSizeBytes());
@@ -91,6 +96,9 @@ final class VolumeListing {
                 hold.text("Reason", volume.getHold().getReason());
                 hold.time("Since", volume.getHold().getSince());
             });
+        }
+        if (volume.hasMove()) {
+            out.object("Move", move -> VolumeMoveEndpoints.write(move, state, volume.getMove()));
         }
         if (volume.hasLastBackup()) {
             out.object("LastBackup", backup -> {
@@ -143,6 +151,9 @@ final class VolumeListing {
                 && volume.getData() != VolumeRecord.Data.NEW
                 && inventory.lacks(volume.getName())) {
             return "missing";
+        }
+        if (VolumeRecords.isMoving(volume)) {
+            return "moving";
         }
         if (volume.hasHold()) {
             return "held";

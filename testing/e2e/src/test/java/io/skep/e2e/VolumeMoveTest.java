@@ -1,0 +1,254 @@
+package io.skep.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Moves a SQLite database back and forth between a manager and a worker while it commits rows.
+ *
+ * <p>The service {@code gate} mounts the database's volume and a second one. It does not stop while the gate file
+ * exists, which keeps a move in the phase that a test wants to interrupt.
+ */
+@Tag("privileged")
+@ExtendWith(FailureDiagnostics.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class VolumeMoveTest {
+    private static final String GATE = """
+            trap 'while [ -e /gate/closed ]; do sleep 0.1; done; exit 0' TERM
+            while :; do sleep 3600 & wait $!; done""";
+    private static final String LISTING =
+            "cd /files && find . | sort | xargs stat -c '%n %a %u:%g %y %h' && sha256sum random sparse && du -k sparse";
+
+    private final Lab lab = new Lab("move", "10.93.72");
+    private final LabSwarm swarm = new LabSwarm(lab);
+    private final LabHost leader = lab.add(1);
+    private final LabHost client = lab.add(2);
+    private final LabHost manager = lab.add(3, "--disk", "256m");
+    private final LabHost worker = lab.add(4, "--disk", "256m");
+    private final SqliteWriter writer = new SqliteWriter(lab, "db");
+    private final Path gate = lab.state().resolve("gate");
+    private String files = "";
+
+    @BeforeAll
+    void form() throws IOException {
+        List<LabHost> withData = List.of(manager, worker);
+        lab.hosts().parallelStream().forEach(host -> {
+            if (withData.contains(host)) {
+                host.startWithContainers(List.of("env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"));
+            } else {
+                host.start(EngineKind.SKEP);
+            }
+        });
+        SqliteWriter.loadImage(lab, withData);
+        swarm.init(leader);
+        swarm.join(client, "manager");
+        swarm.join(worker, "worker");
+        client.skep("volume", "policy", "pinned").expect();
+        writer.create(client, "src=data,volume-label=purpose=test");
+        assertThat(writer.awaitWrite(client)).isEqualTo(worker);
+        Files.createDirectories(gate);
+        client.docker(
+                        "service",
+                        "create",
+                        "--detach",
+                        "--no-resolve-image",
+                        "--name",
+                        "gate",
+                        "--stop-grace-period",
+                        "2m",
+                        "--mount",
+                        "src=data,dst=/data,readonly",
+                        "--mount",
+                        "src=files,dst=/files",
+                        "--mount",
+                        "type=bind,src=" + gate + ",dst=/gate",
+                        SqliteWriter.IMAGE,
+                        "sh",
+                        "-c",
+                        GATE)
+                .expect();
+        inGate(
+                worker,
+                "cd /files; head -c 8000000 /dev/urandom > random; ln random link; chown 70:71 random; chmod 4750 random;"
+                        + " dd if=random of=sparse bs=4096 count=1 seek=9999; mkdir -m 1777 tmp; ln -s /etc tmp/etc");
+        files = inGate(worker, LISTING);
+        swarm.join(manager, "manager");
+    }
+
+    @BeforeEach
+    void openGate() throws IOException {
+        Files.deleteIfExists(gate.resolve("closed"));
+    }
+
+    @AfterAll
+    void close() {
+        lab.close();
+    }
+
+    @Test
+    @Order(1)
+    void refusesToOverwriteAnUnrelatedVolume() {
+        manager.docker("volume", "create", "files").expect();
+        assertThat(client.skep("volume", "move", "data", "--to", manager.name()).expectFailure())
+                .contains(
+                        "node move3: it already has an unrelated volume files",
+                        "Volumes data, files stay on node move4");
+        assertThat(manager.docker("volume", "rm", "files").expect()).isEqualTo("files");
+    }
+
+    @Test
+    @Order(2)
+    void movesBothVolumesWhileRowsAreCommitted() {
+        assertThat(client.skep("volume", "move", "data", "--to", manager.name()).expect())
+                .contains("Moving volumes data, files from move4 to move3", "Node move4 keeps the old data until");
+        assertNothingLostOn(manager);
+        assertThat(manager.docker("volume", "inspect", "-f", "{{.Labels.purpose}}", "data")
+                        .expect())
+                .isEqualTo("test");
+
+        assertThat(worker.docker("volume", "ls", "-q").lines()).containsExactly("data", "files");
+        client.skep("volume", "rm", "files", "--node", worker.name()).expect();
+        assertThat(worker.docker("volume", "ls", "-q").lines()).containsExactly("data");
+    }
+
+    @Test
+    @Order(3)
+    void drainMovesTheVolumesOverTheirOldCopy() {
+        client.docker("node", "update", "--availability", "drain", manager.name())
+                .expect();
+        awaitPhase("completed", worker);
+        assertNothingLostOn(worker);
+        client.docker("node", "update", "--availability", "active", manager.name())
+                .expect();
+    }
+
+    @Test
+    @Order(4)
+    void cancellingResumesOnTheSource() throws IOException {
+        moveUntilStopping(manager);
+        assertThat(client.skep("why", "db").out()).contains("moving from move4 to move3: stopping the tasks on move4");
+        client.skep("volume", "move", "data", "--cancel").expect();
+        Files.delete(gate.resolve("closed"));
+        assertNothingLostOn(worker);
+    }
+
+    @Test
+    @Order(5)
+    void targetLosesPowerDuringTheFinalCopy() throws IOException {
+        moveUntilFinalCopy(manager);
+        lab.losePower(List.of(manager));
+        assertNothingLostOn(worker);
+        boot(manager);
+        awaitPhase("completed", manager);
+        assertNothingLostOn(manager);
+    }
+
+    @Test
+    @Order(6)
+    void sourceLosesPowerDuringTheFinalCopy() throws IOException {
+        moveUntilFinalCopy(worker);
+        lab.losePower(List.of(manager));
+        worker.resume();
+        boot(manager);
+        awaitPhase("completed", worker);
+        assertNothingLostOn(worker);
+    }
+
+    @Test
+    @Order(7)
+    void leaderIsKilledAndTheTargetLosesPowerAfterTheSwitch() throws IOException {
+        assertThat(swarm.leader(client)).isEqualTo(leader);
+        moveUntilFinalCopy(manager);
+        leader.kill();
+        manager.resume();
+        leader.restartWithoutWaiting();
+        awaitPhase("completed", manager);
+        lab.losePower(List.of(manager));
+        boot(manager);
+        assertNothingLostOn(manager);
+        Await.until(
+                "the source deletes its expired copies",
+                LabSwarm.SOON,
+                () -> worker.docker("volume", "ls", "-q").expect().isEmpty(),
+                this::move);
+    }
+
+    /** Starts a move that keeps no copy, once the target has deleted the one from the last move. */
+    private void moveUntilStopping(LabHost target) throws IOException {
+        Files.createFile(gate.resolve("closed"));
+        Await.until(
+                "the move starts",
+                LabSwarm.SOON,
+                () -> client.skep("volume", "move", "data", "--to", target.name(), "--keep", "0", "--detach")
+                                .status()
+                        == 0,
+                () -> client.skep("volume", "inspect", "data").out());
+        awaitPhase("stopping", target);
+    }
+
+    /** Leaves the target's daemon suspended, so that the final copy cannot end. */
+    private void moveUntilFinalCopy(LabHost target) throws IOException {
+        moveUntilStopping(target);
+        target.pause();
+        Files.delete(gate.resolve("closed"));
+        awaitPhase("final-copy", target);
+    }
+
+    private void awaitPhase(String phase, LabHost target) {
+        Await.until(
+                "the move to " + target.name() + " is in the phase " + phase,
+                LabSwarm.SOON,
+                () -> move().contains("\"To\":\"" + target.name() + "\",\"Phase\":\"" + phase + "\""),
+                this::move);
+    }
+
+    private String move() {
+        try {
+            return client.api()
+                    .send("GET", "/skep/volumes/data/move", "", LabSwarm.SOON)
+                    .body();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void boot(LabHost host) {
+        host.powerOn();
+        host.restart();
+    }
+
+    private void assertNothingLostOn(LabHost host) {
+        assertThat(writer.assertNothingLost(client)).isEqualTo(host);
+        assertThat(inGate(host, LISTING)).isEqualTo(files);
+    }
+
+    private String inGate(LabHost host, String script) {
+        Await.until(
+                "gate runs on " + host.name(),
+                LabSwarm.SOON,
+                () -> !gateContainer(host).isEmpty(),
+                this::move);
+        return host.docker("exec", gateContainer(host), "sh", "-ec", script).expect();
+    }
+
+    private static String gateContainer(LabHost host) {
+        return host.docker("ps", "-q", "-f", "label=com.docker.swarm.service.name=gate")
+                .expect();
+    }
+}

@@ -21,7 +21,7 @@ class StoredDataTest {
     private static final Path DATA = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data");
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2})
+    @ValueSource(ints = {1, 2, 3, 4})
     void readsDataOfEveryStoredFormat(int format) throws Exception {
         // Both names are in the data.
         try (Lab lab = new Lab("stored", "10.97.0")) {
@@ -37,11 +37,11 @@ class StoredDataTest {
             Await.untilEquals(
                     "containers that run again",
                     Duration.ofSeconds(60),
-                    4,
+                    format < 4 ? 4 : 5,
                     () -> host.docker("ps", "-q", "-f", "status=running")
                             .lines()
                             .size());
-            assertThat(Shell.run(DATA.resolve("describe").toString(), host.socket())
+            assertThat(Shell.run(DATA.resolve("describe").toString(), host.socket(), String.valueOf(format))
                             .lines())
                     .containsExactlyElementsOf(expected);
         }

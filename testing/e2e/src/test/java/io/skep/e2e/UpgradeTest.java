@@ -18,6 +18,7 @@ class UpgradeTest {
     private static final String RELEASE = "dc20863";
     private static final String SERVER =
             "mkdir /www; hostname >/www/name; httpd -f -p 80 -h /www & trap 'kill $!; exit 0' TERM; wait";
+    private static final String[] PIN_VOLUMES = {"volume", "policy", "pinned"};
     private static final String[] NEW_GRANT = {
         "access", "grant", "anna", "operator", "--stack", "shop", "--allow", "ulimit:rtprio"
     };
@@ -57,6 +58,18 @@ class UpgradeTest {
             replace(first, EngineKind.skepd());
             useFeatures("b", third, first);
             assertThat(first.skep(NEW_GRANT).expectFailure()).contains("upgrade Skep on upgr3 (level 2)");
+            assertThat(first.skep(PIN_VOLUMES).expectFailure())
+                    .contains("pinning volumes needs feature level 4", "upgrade Skep on upgr3 (level 2)");
+            assertThat(first.docker(
+                                    "service",
+                                    "create",
+                                    "--detach",
+                                    "--no-resolve-image",
+                                    "--mount",
+                                    "src=data,dst=/data,volume-label=io.skep.volume=pinned",
+                                    "bb:1")
+                            .expectFailure())
+                    .contains("the volume label io.skep.volume needs feature level 4");
 
             replace(third, EngineKind.skepd());
             load.stopAndJoin();
@@ -71,6 +84,10 @@ class UpgradeTest {
         replace(third, EngineKind.skepd());
 
         first.skep(NEW_GRANT).expect();
+        first.skep(PIN_VOLUMES).expect();
+        swarm.createService(first, "store", "--mount", "src=data,dst=/data");
+        swarm.awaitRunning(third, "store", 1);
+        assertThat(third.skep("volume", "ls").expect()).containsPattern("data +pinned +upgr[123] +current");
         downgradesAreRefused(third, released);
     }
 
@@ -182,14 +199,14 @@ class UpgradeTest {
         Await.untilEquals(
                 "the level in use is stored",
                 LabSwarm.SOON,
-                "3\n",
+                "4\n",
                 () -> Shell.run("cat", level.toString()).out());
         host.stop();
         Files.writeString(level, "99\n");
         assertThat(host.exec(EngineKind.skepd(), "--data-root", host.directory() + "/data")
                         .expectFailure())
                 .contains("the cluster uses feature level 99");
-        Files.writeString(level, "3\n");
+        Files.writeString(level, "4\n");
 
         host.startRelease(released);
         Await.until(

@@ -20,6 +20,7 @@ import io.skep.certs.api.HostAddress;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.CommandException;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -31,7 +32,9 @@ import io.skep.wire.CreateNetworkRequest;
 import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.NetworkSpec;
+import io.skep.wire.Node;
 import io.skep.wire.Placement;
+import io.skep.wire.RegisterNode;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.RegistryImages;
@@ -68,6 +71,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.KeyManagerFactory;
@@ -356,6 +360,40 @@ class AccessOverTlsTest {
         assertThat(request("vera", "GET /info", "").body())
                 .contains("ControlAvailable")
                 .doesNotContain("RemoteManagers");
+    }
+
+    @Test
+    void volumesAreVisibleOnlyInTheirStack() throws Exception {
+        Node manager = Objects.requireNonNull(cluster.read().nodes().get(FakeCluster.MANAGER_ID));
+        var _ = cluster.execute(Command.newBuilder()
+                .setRegisterNode(RegisterNode.newBuilder()
+                        .setNodeId(manager.getId())
+                        .setManagerId(manager.getId())
+                        .setDescription(manager.getDescription().toBuilder().setFeatureLevel(FeatureLevel.CURRENT)))
+                .build());
+        assertThat(post("root", "/skep/volume-policy", "{'Policy': 'pinned'}").status())
+                .isEqualTo(200);
+        for (String stack : List.of("shop", "bank")) {
+            String spec = "{'Name': 'S_db', 'Labels': {'" + CallerPermissions.STACK_LABEL + "': 'S'}, 'TaskTemplate':"
+                    + " {'ContainerSpec': {'Image': 'db:1', 'Mounts': [{'Type': 'volume', 'Source': 'S_data', 'Target': '/data'}]}}}";
+            assertThat(post(
+                                    stack.equals("shop") ? "otto" : "root",
+                                    "/services/create",
+                                    spec.replace("'S_", "'" + stack + "_").replace("'S'", "'" + stack + "'"))
+                            .status())
+                    .isEqualTo(201);
+        }
+
+        for (String route : List.of("GET /skep/volumes", "GET /skep/volume-policy")) {
+            assertThat(request("vera", route, "").body()).contains("shop_data").doesNotContain("bank");
+            assertThat(request("root", route, "").body()).contains("shop_data", "bank_data");
+        }
+        assertThat(request("vera", "GET /skep/volumes/shop_data", "").status()).isEqualTo(200);
+        assertThat(request("otto", "GET /skep/volumes/bank_data", "").status()).isEqualTo(404);
+        assertThat(post("otto", "/skep/volumes/shop_data/release", "{}").isRefused())
+                .isTrue();
+        assertThat(post("root", "/skep/volume-policy", "{'Policy': 'sticky'}").status())
+                .isEqualTo(400);
     }
 
     @Test

@@ -479,8 +479,13 @@ final class SimulatedClients {
                                 .setNodeId(task.getNodeId())
                                 .setRequest(DetachNetworkRequest.newBuilder().setAttachmentId(task.getId())));
             }
-            case PIN_VOLUMES, RELEASE_VOLUME, ADOPT_VOLUME, MOVE_VOLUME ->
-                VolumeWorkload.command(kind, state, world.volumes(), random);
+            case PIN_VOLUMES,
+                    RELEASE_VOLUME,
+                    ADOPT_VOLUME,
+                    MOVE_VOLUME,
+                    CONFIGURE_BACKUPS,
+                    BACK_UP_VOLUME,
+                    RESTORE_VOLUME -> VolumeWorkload.command(kind, state, world.volumes(), random);
             case CHANGE_RULES ->
                 command.setUpdateAccess(AccessWorkload.change(CallerPermissions.access(state), random));
             case CHANGE_CLUSTER -> {

@@ -4,6 +4,7 @@ import io.skep.agent.exec.VolumeOperator;
 import io.skep.simulation.environment.SimulatedProcess;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeProgress;
 import io.skep.wire.VolumeRecord;
@@ -41,6 +42,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                     case SEND -> run::catchUp;
                     case RECEIVE -> run::receive;
                     case DELETE_COPY -> run::delete;
+                    case JOB -> run::startJob;
                     default ->
                         throw new IllegalArgumentException(
                                 "operation " + operation.getKindCase() + " is not simulated");
@@ -146,6 +148,46 @@ final class SimulatedVolumeOperator implements VolumeOperator {
             } else {
                 data.forEach((name, lastWrite) -> volumes.install(operation.getNodeId(), name, lastWrite));
                 later(() -> report(State.SUCCEEDED));
+            }
+        }
+
+        /** Half of the backups stop the tasks, as all restores do. */
+        void startJob() {
+            if (operation.getJob().getJob().getRestore() || random.nextBoolean()) {
+                report(State.READY);
+                later(this::finishJob);
+            } else {
+                backUp();
+            }
+        }
+
+        private void finishJob() {
+            VolumeJob job = operation.getJob().getJob();
+            if (job.getPhase() != VolumeJob.Phase.FINISHING) {
+                later(this::finishJob);
+            } else if (!job.getRestore()) {
+                backUp();
+            } else if (isMounted()) {
+                fail("the volume is in use", false);
+            } else {
+                String name = operation.getVolumes(0).getName();
+                volumes.install(operation.getNodeId(), name, Long.parseLong(job.getSnapshot(), 16));
+                world.invariants().onRestore(operation.getNodeId(), name);
+                later(() -> report(State.SUCCEEDED));
+            }
+        }
+
+        /** A snapshot's ID is the number of the last write that it contains. */
+        private void backUp() {
+            SimulatedVolumes.Copy copy =
+                    volumes.find(operation.getNodeId(), operation.getVolumes(0).getName());
+            if (copy == null) {
+                fail("the volume is missing", false);
+            } else {
+                var _ = context.report(VolumeReport.newBuilder()
+                        .setState(State.SUCCEEDED)
+                        .setSnapshot("%08x".formatted(copy.lastWrite))
+                        .build());
             }
         }
 

@@ -805,6 +805,11 @@ public final class Invariants {
         trace.log("ends", nodeId, () -> "task " + shortened(taskId));
     }
 
+    /** Records that a node has put restored data in place of its copy of a volume. */
+    public void onRestore(String nodeId, String volume) {
+        volumes.onRestore(state, nodeId, volume);
+    }
+
     /** Returns whether a container on a node has a volume mounted. */
     public boolean isMounted(String nodeId, String volume) {
         return volumes.isMounted(nodeId, volume);

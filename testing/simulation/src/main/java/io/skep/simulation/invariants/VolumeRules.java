@@ -6,6 +6,8 @@ import io.skep.store.ClusterState;
 import io.skep.wire.Command;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.VolumeJob;
+import io.skep.wire.VolumeRecord;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -70,6 +72,12 @@ final class VolumeRules {
                 histories.put(name, history);
                 giveUp(state, name);
             }
+            VolumeRecord before = change.before().volumes().get(name);
+            if (volume.getJob().getRestore()
+                    && volume.getJob().getPhase() == VolumeJob.Phase.SUCCEEDED
+                    && (before == null || !before.getJob().equals(volume.getJob()))) {
+                giveUp(state, name);
+            }
         });
         for (Command command : commands) {
             if (command.getUpdateVolume().hasRelease()
@@ -86,6 +94,15 @@ final class VolumeRules {
             assigned.keySet().stream()
                     .filter(id -> !TaskPredicates.isLive(state.tasks().get(id)))
                     .forEach(history.givenUp::add);
+        }
+    }
+
+    /** A restore on the owner replaces the data that was asked for, even if the node fails before it can report. */
+    void onRestore(ClusterState state, String nodeId, String name) {
+        VolumeRecord volume = state.volumes().get(name);
+        History history = histories.get(name);
+        if (volume != null && history != null && volume.getNodeId().equals(nodeId)) {
+            history.acknowledged = 0;
         }
     }
 

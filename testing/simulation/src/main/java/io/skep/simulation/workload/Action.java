@@ -70,7 +70,10 @@ public record Action(long atNanos, Kind kind, long seed) {
         PIN_VOLUMES(0),
         RELEASE_VOLUME(0),
         ADOPT_VOLUME(0),
-        MOVE_VOLUME(0);
+        MOVE_VOLUME(0),
+        CONFIGURE_BACKUPS(0),
+        BACK_UP_VOLUME(0),
+        RESTORE_VOLUME(0);
 
         private final int weight;
         private final boolean fault;

@@ -101,6 +101,7 @@ public record Plan(
         Random random = new Random(seed * 0x9E3779B97F4A7C15L + 3);
         long pinnedAt = random.nextInt(3) == 0 ? BEGIN_NANOS + random.nextLong(length / 2) : BEGIN_NANOS - 1;
         actions.add(new Action(pinnedAt, Action.Kind.PIN_VOLUMES, random.nextLong()));
+        actions.add(new Action(BEGIN_NANOS, Action.Kind.CONFIGURE_BACKUPS, random.nextLong()));
         for (int left = 15 + random.nextInt(25); left > 0; left--) {
             Action.Kind kind = SpecGenerator.pickOne(VolumeWorkload.ACTIONS, random);
             actions.add(new Action(BEGIN_NANOS + random.nextLong(length), kind, random.nextLong()));

@@ -4,12 +4,14 @@ import io.skep.control.volume.NamedMount;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.wire.BackupSettings;
 import io.skep.wire.Command;
 import io.skep.wire.Mount;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings.Policy;
@@ -30,6 +32,8 @@ public final class VolumeWorkload {
             Action.Kind.MOVE_VOLUME,
             Action.Kind.MOVE_VOLUME,
             Action.Kind.MOVE_VOLUME,
+            Action.Kind.BACK_UP_VOLUME,
+            Action.Kind.RESTORE_VOLUME,
             Action.Kind.RELEASE_VOLUME,
             Action.Kind.ADOPT_VOLUME);
 
@@ -90,6 +94,10 @@ public final class VolumeWorkload {
         if (kind == Action.Kind.PIN_VOLUMES) {
             return command.setUpdateVolume(UpdateVolume.newBuilder().setPolicy(Policy.PINNED));
         }
+        if (kind == Action.Kind.CONFIGURE_BACKUPS) {
+            return command.setUpdateBackups(UpdateBackups.newBuilder()
+                    .setSettings(BackupSettings.newBuilder().setDowntimeLimitSeconds(1 + random.nextInt(20))));
+        }
         VolumeRecord volume = SpecGenerator.pick(SpecGenerator.sorted(state, Kind.VOLUME), random);
         Node node = SpecGenerator.pick(SpecGenerator.sorted(state, Kind.NODE), random);
         if (volume == null || node == null) {
@@ -107,6 +115,21 @@ public final class VolumeWorkload {
                                 change.setAdopt(UpdateVolume.Adopt.newBuilder().setNodeId(holder)));
             }
             case MOVE_VOLUME -> command.setMoveVolume(move(volume, node, random));
+            case BACK_UP_VOLUME ->
+                command.setUpdateBackups(UpdateBackups.newBuilder().setBackUpVolume(volume.getName()));
+            case RESTORE_VOLUME ->
+                command.setUpdateBackups(UpdateBackups.newBuilder()
+                        .setRestoreVolume(UpdateBackups.Restore.newBuilder()
+                                .setVolume(volume.getName())
+                                .setNodeId(
+                                        random.nextBoolean()
+                                                        || volume.getNodeId().isEmpty()
+                                                ? node.getId()
+                                                : volume.getNodeId())
+                                .setSnapshot(
+                                        volume.hasLastBackup()
+                                                ? volume.getLastBackup().getSnapshot()
+                                                : "0")));
             default -> throw new IllegalArgumentException(kind + " is not an operation on volumes");
         };
     }

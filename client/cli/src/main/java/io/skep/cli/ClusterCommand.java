@@ -24,6 +24,7 @@ final class ClusterCommand implements Runnable {
                 .addSubcommand(new ClusterPlanCommand(raw))
                 .addSubcommand(new ClusterApplyCommand(raw))
                 .addSubcommand(new ClusterStatusCommand(raw.escaping()))
+                .addSubcommand(new ClusterAdoptCommand(raw))
                 .addSubcommand(new ClusterResetCommand(raw));
     }
 

@@ -10,7 +10,9 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.UnlockKey;
+import io.skep.common.EngineException;
 import io.skep.config.Configuration;
+import io.skep.engine.Engine;
 import io.skep.engine.log.LogDrivers;
 import io.skep.linux.AtomicFiles;
 import io.skep.node.AdoptedNode;
@@ -217,9 +219,19 @@ public final class HostAdoption {
     }
 
     private void stopSkep() throws IOException, InterruptedException {
-        if (stage().compareTo(AdoptionStage.CONVERTING) >= 0) {
-            enter(AdoptionStage.REVERTING);
-            EngineUnits.stopSkep();
+        AdoptionStage before = stage();
+        if (before.compareTo(AdoptionStage.CONVERTING) < 0) {
+            return;
+        }
+        enter(AdoptionStage.REVERTING);
+        EngineUnits.stopSkep();
+        if (before == AdoptionStage.CONVERTING) {
+            // A conversion that was killed has left its containerd and bridges, which an engine removes as it closes.
+            try {
+                engine.use(DockerSettings.load(SKEP_SETTINGS), Engine::networks);
+            } catch (IOException | EngineException e) {
+                report.accept(AdoptionFinding.warning("failed to clean up after the conversion: " + e.getMessage()));
+            }
         }
     }
 

@@ -1,0 +1,126 @@
+package io.skep.provision.adopt;
+
+import io.skep.backup.adopt.AdoptionStage;
+import io.skep.provision.adopt.AdoptionHosts.Confirmation;
+import io.skep.provision.adopt.AdoptionJournal.Phase;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Returns an adopted swarm to Docker, from any point of the adoption. Docker's first manager starts on its own Raft
+ * log, in which all nodes are paused and it is the only manager. A second run finishes an interrupted one.
+ */
+public final class AdoptionUndo {
+    private static final String CONSEQUENCES = """
+            Docker continues with the swarm as it was when the adoption stopped it:
+            - Changes to services, secrets, configs, networks and nodes since then are not carried back.
+            - Volumes on the managers have the data of that time. Later writes stay in Skep's copies, which are kept.
+            - Containers on the managers restart. Those on workers keep running, unless they are newer than the adoption.""";
+
+    private final AdoptionHosts hosts;
+    private final Duration timeout;
+
+    /** Creates an undo. The timeout applies to each wait for a node or its tasks. */
+    public AdoptionUndo(AdoptionHosts hosts, Duration timeout) {
+        this.hosts = hosts;
+        this.timeout = timeout;
+    }
+
+    /** Checks that Docker can return and, unless this is a dry run, returns to it. */
+    public void run(boolean dryRun, Confirmation confirmation) throws IOException {
+        AdoptionJournal journal = hosts.journal();
+        if (journal == null) {
+            hosts.note("No adoption has changed this swarm; there is nothing to undo.");
+            return;
+        }
+        AdoptionHost first = journal.first();
+        hosts.forEach(List.of(first), host -> hosts.print(Map.of(host, host.run("check-undo"))));
+        if (first.isPastDocker()) {
+            hosts.note(CONSEQUENCES);
+        }
+        if (dryRun) {
+            hosts.note("The adoption can be undone. Nothing was changed.");
+            return;
+        }
+        confirmation.require();
+        journal.enter(Phase.UNDOING);
+        try {
+            stopSkep(journal);
+            startDocker(journal);
+        } catch (IOException e) {
+            throw new IOException(e.getMessage() + "\nThe undo is not finished. Run it again.", e);
+        }
+        journal.delete();
+        hosts.note("Docker manages the swarm again.");
+    }
+
+    private void stopSkep(AdoptionJournal journal) throws IOException {
+        AdoptionHost first = journal.first();
+        if (first.stage() == AdoptionStage.CONVERTED) {
+            // Otherwise Skep would move the managers' tasks to the workers, which would also lose time looking for
+            // managers that are gone. An undo must work when Skep does not, though.
+            try {
+                hosts.step(hosts.all(), "resume", "resuming");
+                hosts.status(first, "pausing the nodes and demoting the other managers");
+                AdoptedSwarm skep = new AdoptedSwarm(first.api());
+                skep.pauseAllExcept("");
+                skep.demoteAllExcept(first.nodeId(), timeout);
+            } catch (IOException e) {
+                hosts.note("warning: going on without Skep's managers: " + e.getMessage());
+            }
+        }
+        hosts.step(hosts.others(journal), "stop-skep", "stopping Skep");
+        hosts.step(List.of(first), "stop-skep", "stopping Skep");
+    }
+
+    private void startDocker(AdoptionJournal journal) throws IOException {
+        AdoptionHost first = journal.first();
+        List<AdoptionHost> others = hosts.others(journal);
+        AdoptedSwarm swarm = new AdoptedSwarm(first.api());
+        hosts.step(List.of(first), "start-docker", "starting Docker");
+        swarm.awaitReady(first.nodeId(), false, timeout);
+        if (others.stream().anyMatch(AdoptionHost::isPastDocker)) {
+            swarm.keepServicesWithTheirData(journal);
+        }
+        startTasks(journal, swarm, List.of(first));
+        hosts.step(others, "start-docker", "starting Docker");
+        for (AdoptionHost host : others) {
+            swarm.awaitReady(host.nodeId(), false, timeout);
+        }
+        startTasks(journal, swarm, others);
+        swarm.releaseServices();
+        for (AdoptionHost host : others) {
+            hosts.status(host, "promoting");
+            swarm.promote(host.nodeId(), timeout);
+        }
+        swarm.restoreAvailability(journal);
+        warnIfFails(() -> swarm.awaitWorkers(journal, timeout));
+        hosts.all().forEach(host -> hosts.status(host, "Docker manager"));
+    }
+
+    private void startTasks(AdoptionJournal journal, AdoptedSwarm swarm, List<AdoptionHost> managers)
+            throws IOException {
+        for (AdoptionHost host : managers) {
+            hosts.status(host, "starting its tasks");
+            swarm.activate(journal.node(host.nodeId()));
+        }
+        for (AdoptionHost host : managers) {
+            warnIfFails(() -> swarm.awaitTasks(journal.node(host.nodeId()), host.api(), timeout));
+        }
+    }
+
+    private interface Wait {
+        void run() throws IOException;
+    }
+
+    /** There is no way back from an undo, so a service or worker that stays away does not stop it. */
+    private void warnIfFails(Wait wait) {
+        try {
+            wait.run();
+        } catch (IOException e) {
+            hosts.note("warning: " + e.getMessage());
+        }
+    }
+}

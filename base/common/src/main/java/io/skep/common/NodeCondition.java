@@ -19,6 +19,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
         CLOCK_SKEW,
         DATA_PATH,
         DISK_FULL,
+        DISK_PRESSURE,
         DUPLICATE_IDENTITY,
         LOCAL_BACKUP,
         PORT_CONFLICT,

@@ -13,6 +13,7 @@ import io.skep.manager.dispatcher.DispatcherService;
 import io.skep.manager.dispatcher.DuplicateNodeDetector;
 import io.skep.manager.dispatcher.ManagerFailureDetector;
 import io.skep.manager.dispatcher.ManagerList;
+import io.skep.manager.dispatcher.NeededImagesService;
 import io.skep.manager.dispatcher.NetworkAttachmentService;
 import io.skep.manager.dispatcher.SessionReporter;
 import io.skep.manager.dispatcher.StatusReports;
@@ -114,6 +115,7 @@ public final class ControlPlane implements AutoCloseable {
                 withAuthorization(duplicates),
                 withAuthorization(new NetworkAttachmentService(ports.store()::state, router, ports.ids())),
                 withAuthorization(new VolumeLeaseService(router)),
+                withAuthorization(new NeededImagesService(router)),
                 withAuthorization(new LogBrokerService(logs)),
                 withAuthorization(new LogRelayService(logs)),
                 withAuthorization(new NodeCallsService(calls)),

@@ -37,6 +37,11 @@ final class BlobFiles {
         return known;
     }
 
+    /** Returns the content store's directory, which unlike that of the blobs always exists. */
+    Optional<Path> root() {
+        return directory().map(blobs -> blobs.resolve("../..").normalize());
+    }
+
     /** Makes the blobs that were committed so far survive a power cut. */
     void sync() throws IOException {
         Optional<Path> directory = directory().filter(Files::isDirectory);

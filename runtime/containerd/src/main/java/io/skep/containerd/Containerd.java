@@ -76,6 +76,11 @@ public final class Containerd implements AutoCloseable {
         return blobFiles;
     }
 
+    /** Returns the directory of the content store, if that has one. */
+    public Optional<Path> contentRoot() {
+        return blobFiles.root();
+    }
+
     public VersionGrpc.VersionBlockingStub version() {
         return VersionGrpc.newBlockingStub(channel);
     }

@@ -19,6 +19,10 @@ import io.skep.engine.container.ContainerRecordStore;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
 import io.skep.engine.container.Pipes;
+import io.skep.engine.gc.DiskCollector;
+import io.skep.engine.gc.EngineGarbage;
+import io.skep.engine.gc.ImageUseTimes;
+import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.runtime.AppArmor;
 import io.skep.engine.runtime.CgroupParent;
@@ -36,9 +40,12 @@ import io.skep.engine.workspace.BuildWorkspace;
 import io.skep.engine.workspace.CacheDirectories;
 import io.skep.engine.workspace.LayerCache;
 import io.skep.image.ImagePeers;
+import io.skep.image.ImageSource;
 import io.skep.image.ImageStore;
 import io.skep.image.Images;
+import io.skep.image.UnusedImages;
 import io.skep.image.distribution.DistributionClient;
+import io.skep.linux.DiskSpace;
 import io.skep.linux.KernelVersion;
 import io.skep.linux.SearchPath;
 import io.skep.network.LocalNetworking;
@@ -101,7 +108,9 @@ public final class Engine implements AutoCloseable {
             Volumes volumes,
             Networks networks,
             LocalNetworking networking,
-            ImageStore store) {}
+            ImageStore store,
+            UnusedImages unusedImages,
+            ImageUseTimes imageUses) {}
 
     private final EngineSettings settings;
     private final NodeConditions conditions;
@@ -316,19 +325,35 @@ public final class Engine implements AutoCloseable {
                 timer,
                 events::publish,
                 new AtomicBoolean());
+        ImageUseTimes imageUses = new ImageUseTimes(root.resolve("image-uses"), InstantSource.system());
         Containers containers = new Containers(
                 parts,
-                store,
+                (reference, platform) -> {
+                    ImageSource.Image image = store.require(reference, platform);
+                    imageUses.recordUse(image.id());
+                    return image;
+                },
                 new LogDrivers(folder::directory, loops, executor, LogDrivers.JOURNAL),
                 settings.containers());
+        DistributionClient registries = new DistributionClient(settings.registries(), System.getenv());
         Images images = new Images(
                 store,
                 containers::imageUsers,
-                new DistributionClient(settings.registries(), System.getenv()),
+                registries,
                 image -> peers.lookup(image),
                 InstantSource.system(),
                 events::publish);
-        return new Components(parts, containers, images, new Execs(parts), volumes, networks, networking, store);
+        return new Components(
+                parts,
+                containers,
+                images,
+                new Execs(parts),
+                volumes,
+                networks,
+                networking,
+                store,
+                new UnusedImages(store, containers::imageUsers, images.removal(), registries),
+                imageUses);
     }
 
     private Components started() {
@@ -403,6 +428,28 @@ public final class Engine implements AutoCloseable {
                 .toList();
     }
 
+    /** Starts freeing disk space in the background, once the engine has started. Called at most once. */
+    public void collectGarbage(ServiceImages.Source services) {
+        var _ = started.thenAcceptAsync(
+                now -> new DiskCollector(
+                                new EngineGarbage(
+                                        now.unusedImages(),
+                                        now.imageUses(),
+                                        now.containers()::imageUsers,
+                                        services,
+                                        layerCache(),
+                                        cacheDirectories,
+                                        () -> now.context()
+                                                .containerd()
+                                                .contentRoot()
+                                                .orElse(settings.dataRoot()),
+                                        settings.dataRoot().resolve("engine")),
+                                DiskSpace::of,
+                                InstantSource.system())
+                        .run(),
+                executor);
+    }
+
     /** Returns what the engine was started with. */
     public EngineSettings settings() {
         return settings;
@@ -410,7 +457,7 @@ public final class Engine implements AutoCloseable {
 
     private LayerCache layerCache() {
         ContainerContext parts = started().context();
-        layerCache.compareAndSet(null, new LayerCache(parts.containerd(), parts.layers()));
+        layerCache.compareAndSet(null, new LayerCache(parts.containerd(), parts.layers(), InstantSource.system()));
         return Objects.requireNonNull(layerCache.get());
     }
 

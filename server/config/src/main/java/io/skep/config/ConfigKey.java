@@ -323,6 +323,13 @@ enum ConfigKey {
             Type.BUILDER,
             "SIZE",
             "size limit of the build cache; the oldest entries are removed after each build"),
+    DISK_GC(
+            "disk-gc",
+            "",
+            "--disk-gc",
+            Type.BOOLEAN,
+            "",
+            "remove unused images and build cache above 85 percent disk use; by default only on new installations"),
     HTTP_PROXY(
             "http-proxy",
             "",

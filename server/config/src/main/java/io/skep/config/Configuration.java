@@ -126,6 +126,7 @@ public record Configuration(
      * @param containers the default container settings
      * @param buildCacheBytes the size limit of the build cache
      * @param sharedVolumeRoot the directory of shared volumes, on a cluster file system
+     * @param diskGc whether to free disk space automatically; empty to let the data directory decide
      */
     public record Engine(
             boolean enabled,
@@ -137,7 +138,8 @@ public record Configuration(
             NetworkSettings networks,
             HostConfig containers,
             long buildCacheBytes,
-            Optional<Path> sharedVolumeRoot) {
+            Optional<Path> sharedVolumeRoot,
+            Optional<Boolean> diskGc) {
         public Engine {
             runtimes = Map.copyOf(runtimes);
         }

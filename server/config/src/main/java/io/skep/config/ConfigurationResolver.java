@@ -399,7 +399,13 @@ final class ConfigurationResolver {
                 networks(),
                 new ContainerDefaults(this).resolve(),
                 buildCacheBytes(),
-                sharedVolumeRoot());
+                sharedVolumeRoot(),
+                diskGc());
+    }
+
+    private Optional<Boolean> diskGc() {
+        RawSetting setting = single(ConfigKey.DISK_GC, "", DEFAULT);
+        return setting.text().isEmpty() ? Optional.empty() : Optional.of(bool(ConfigKey.DISK_GC, setting));
     }
 
     private Optional<Path> sharedVolumeRoot() {

@@ -52,6 +52,7 @@ class ConfigurationTest {
               "data-root": "/srv/skep",
               "exec-root": "/run/other",
               "shared-volume-root": "/mnt/pool/skep",
+              "disk-gc": false,
               "pidfile": "/run/other.pid",
               "labels": ["zone=a", "disk=ssd=fast"],
               "node-generic-resources": ["gpu=UUID1", "gpu=UUID2", "slots=3"],
@@ -213,7 +214,8 @@ class ConfigurationTest {
                             .addSecurityOpt("seccomp=unconfined")
                             .build(),
                     2L << 30,
-                    Optional.of(Path.of("/mnt/pool/skep"))));
+                    Optional.of(Path.of("/mnt/pool/skep")),
+                    Optional.of(false)));
 
     private static final HostEnvironment LINUX = new HostEnvironment(Map.of(), false, Path.of("/root"), false);
 
@@ -259,6 +261,7 @@ class ConfigurationTest {
                                         .setIpcMode("private")
                                         .build(),
                                 10L << 30,
+                                Optional.empty(),
                                 Optional.empty())));
     }
 
@@ -302,6 +305,7 @@ class ConfigurationTest {
                 "--data-root=/srv/skep",
                 "--exec-root=/run/other",
                 "--shared-volume-root=/mnt/pool/skep",
+                "--disk-gc=false",
                 "-p",
                 "/run/other.pid",
                 "--label=zone=a",

@@ -19,6 +19,7 @@ import io.skep.config.ConfigurationException;
 import io.skep.config.LoadedConfiguration;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
+import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.SyslogForwarder;
 import io.skep.linux.HostMachine;
 import io.skep.manager.ClusterAccess;
@@ -26,6 +27,7 @@ import io.skep.node.FeatureLevelFile;
 import io.skep.node.LanDnsService;
 import io.skep.node.NodeRunner;
 import io.skep.node.NodeSettings;
+import io.skep.node.SwarmNode;
 import io.skep.node.TrustedClock;
 import io.skep.task.EngineExecutor;
 import io.skep.task.TaskNode;
@@ -161,6 +163,18 @@ final class Daemon {
         // Closed before the API server, so that requests are still served during the leadership transfer.
         register("node", node);
         node.start();
+        EngineExecutor tasks = executor;
+        if (engine != null
+                && tasks != null
+                && configuration.engine().diskGc().orElseGet(dataFolder::collectsGarbageByDefault)) {
+            engine.collectGarbage(() -> {
+                SwarmNode.Status swarm = node.status();
+                return swarm.state() == SwarmNode.LocalState.INACTIVE
+                                && swarm.error().isEmpty()
+                        ? ServiceImages.NONE
+                        : tasks.serviceImages();
+            });
+        }
         BackupScheduler backups =
                 register("backup scheduler", new BackupScheduler(restic, conditions, Clock.systemUTC()));
         schedule(BackupScheduler.PERIOD, () -> backups.check(ManagerBackupCluster.ifLeader(node, engine)));

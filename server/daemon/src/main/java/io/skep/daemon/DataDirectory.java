@@ -28,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 final class DataDirectory implements AutoCloseable {
     private static final String LOCK_FILE = "skepd.lock";
     private static final String ENGINE_ID_FILE = "engine-id";
+
+    /** Marks a directory that was created by a release with disk garbage collection. */
+    private static final String DISK_GC_FILE = "disk-gc";
+
     /** What there is in the data folder of each Docker Engine. */
     private static final List<String> DOCKERS = List.of("containers", "swarm", "volumes");
 
@@ -50,6 +54,9 @@ final class DataDirectory implements AutoCloseable {
         }
         FileChannel channel = null;
         try {
+            if (Files.notExists(lockPath) && Files.notExists(directory.resolve(ENGINE_ID_FILE))) {
+                AtomicFiles.write(directory.resolve(DISK_GC_FILE), new byte[0]);
+            }
             channel = FileChannel.open(
                     lockPath, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
             FileLock lock = tryLock(channel);
@@ -87,6 +94,11 @@ final class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             throw new StartException("failed to create " + key + " " + directory + ": " + reason(e), e);
         }
+    }
+
+    /** Returns the default of {@code disk-gc}. An upgrade must not start deleting images. */
+    boolean collectsGarbageByDefault() {
+        return Files.exists(directory.resolve(DISK_GC_FILE));
     }
 
     /** Returns the id of this engine, the same as long as the folder lives. */

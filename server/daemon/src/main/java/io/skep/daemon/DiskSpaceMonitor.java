@@ -2,6 +2,7 @@ package io.skep.daemon;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
+import io.skep.linux.DiskSpace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,16 +13,23 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Raises a condition while a file system with the daemon's data is full or nearly full. */
+/** Raises a condition while a file system with the daemon's data runs low on space, and another once it is full. */
 final class DiskSpaceMonitor {
     static final Duration PERIOD = Duration.ofSeconds(5);
 
     private static final long RESERVE_BYTES_MAX = 512L << 20;
     private static final int RESERVE_PERCENT = 3;
 
+    /** Above the garbage collector's threshold, so that only a disk that it cannot free affects scheduling. */
+    private static final int PRESSURE_PERCENT = 90;
+
+    private static final int PRESSURE_CLEARED_PERCENT = 87;
+    private static final long PRESSURE_BYTES_MAX = 10L << 30;
+
     private final List<Path> directories;
     private final NodeConditions conditions;
     private Set<Path> full = Set.of();
+    private Set<Path> low = Set.of();
 
     DiskSpaceMonitor(Path dataRoot, NodeConditions conditions) {
         // Each of these may be a mount point.
@@ -34,10 +42,15 @@ final class DiskSpaceMonitor {
     void check() {
         Set<Object> devices = new HashSet<>();
         List<Path> found = new ArrayList<>();
+        List<Path> foundLow = new ArrayList<>();
         for (Path directory : directories) {
             try {
-                if (devices.add(Files.getAttribute(directory, "unix:dev")) && isFull(directory)) {
-                    found.add(directory);
+                if (devices.add(Files.getAttribute(directory, "unix:dev"))) {
+                    if (isFull(directory)) {
+                        found.add(directory);
+                    } else if (isLow(directory)) {
+                        foundLow.add(directory);
+                    }
                 }
             } catch (IOException _) {
                 // Not created yet.
@@ -47,6 +60,26 @@ final class DiskSpaceMonitor {
         conditions.replace(
                 NodeCondition.Type.DISK_FULL,
                 found.stream().map(DiskSpaceMonitor::condition).toList());
+        low = Set.copyOf(foundLow);
+        conditions.replace(
+                NodeCondition.Type.DISK_PRESSURE,
+                foundLow.stream().map(DiskSpaceMonitor::pressure).toList());
+    }
+
+    private boolean isLow(Path directory) {
+        DiskSpace space = DiskSpace.of(directory);
+        return low.contains(directory)
+                ? space.isUsedAbove(PRESSURE_CLEARED_PERCENT) && space.availableBytes() < PRESSURE_BYTES_MAX * 3 / 2
+                : space.isUsedAbove(PRESSURE_PERCENT) && space.availableBytes() < PRESSURE_BYTES_MAX;
+    }
+
+    private static NodeCondition pressure(Path directory) {
+        return new NodeCondition(
+                NodeCondition.Type.DISK_PRESSURE,
+                directory.toString(),
+                "the disk that holds " + directory + " is more than " + PRESSURE_PERCENT
+                        + "% full, so new tasks prefer other nodes",
+                "free space on this node; to see what uses it, run\ndocker system df");
     }
 
     private boolean isFull(Path directory) {

@@ -1,5 +1,6 @@
 package io.skep.daemon;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
@@ -15,6 +16,18 @@ class DataDirectoryTest {
     private Path folder;
 
     /** Whoever brings the daemon.json of a Docker Engine may name its folder in it. */
+    @Test
+    void collectsGarbageByDefaultOnlyIfNew(@TempDir Path parent) throws Exception {
+        DataDirectory.open(parent.resolve("new")).close();
+        try (DataDirectory reopened = DataDirectory.open(parent.resolve("new"))) {
+            assertThat(reopened.collectsGarbageByDefault()).isTrue();
+        }
+        Files.writeString(Files.createDirectory(parent.resolve("old")).resolve("engine-id"), "id");
+        try (DataDirectory upgraded = DataDirectory.open(parent.resolve("old"))) {
+            assertThat(upgraded.collectsGarbageByDefault()).isFalse();
+        }
+    }
+
     @Test
     void rejectsDockerDataRoot() throws Exception {
         for (String name : List.of("buildkit", "containers", "image", "swarm", "volumes")) {

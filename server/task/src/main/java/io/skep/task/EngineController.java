@@ -56,6 +56,10 @@ final class EngineController implements TaskController {
         this.task = task;
     }
 
+    Task task() {
+        return task;
+    }
+
     // ---- operations
 
     /** The body of one operation. */

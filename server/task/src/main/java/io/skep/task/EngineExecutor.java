@@ -14,6 +14,7 @@ import io.skep.engine.Engine;
 import io.skep.engine.EngineEvents;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
+import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.volume.Volumes;
@@ -60,6 +61,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final Supplier<TaskNode> node;
     private final TaskFiles files;
     private final AutoCloseable subscription;
+    private volatile @Nullable ManagerConnector connector;
 
     /** What is to be done when something happens to a container, by the id of the container. */
     private final Map<String, Runnable> watchers = new ConcurrentHashMap<>();
@@ -184,6 +186,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     @Override
     public void configureNode(NodeAddresses addresses, NetworkAttacher networkPlaces, ManagerConnector managers) {
+        connector = managers;
         sharedVolumes.setManagers(managers);
         peers.accept(new ClusterImagePeers(managers));
         attachments.setAttacher(networkPlaces);
@@ -203,6 +206,17 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         EngineController controller = new EngineController(this, task);
         controllers.put(task.getId(), controller);
         return controller;
+    }
+
+    /** Asks a manager which images this node must keep. Blocks. */
+    public ServiceImages serviceImages() throws IOException {
+        ManagerConnector managers = connector;
+        if (managers == null) {
+            throw new IOException("this node is not connected to its swarm");
+        }
+        return ServiceImageQuery.run(
+                managers,
+                controllers.values().stream().map(EngineController::task).toList());
     }
 
     void removed(String taskId) {
@@ -332,6 +346,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             }
         }
         sharedVolumes.removeAll();
+        connector = null;
         controllers.clear();
         attachments.setAttacher(null);
         peers.accept(ImagePeers.NONE);

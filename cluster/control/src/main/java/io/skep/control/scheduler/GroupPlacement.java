@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
  * Picks a node for each task of one group in turn.
  *
  * <p>At each level of the spread preferences, a task goes to the branch that has the fewest tasks of the service and
- * still has an eligible node. Within that branch, nodes are ranked by repeated failures of the service, then by tasks
- * of the service, then by total tasks, then by ID. Tasks on full nodes still count toward their branch.
+ * still has an eligible node. Within that branch, nodes are ranked by repeated failures of the service, then by a
+ * nearly full disk, then by tasks of the service, then by total tasks, then by ID. Tasks on full nodes still count
+ * toward their branch.
  *
  * <p>Usually few nodes have tasks or failures of the service. These special nodes are suspended from the pool's
  * tournament trees and kept in separate queues. All other nodes tie on those criteria and rank higher, so a queue is
- * polled only when its tree has no eligible node. A node becomes special once it is picked. If many nodes are special,
- * all nodes go into the queues. {@link #finish} restores the tournament trees.
+ * polled only when its tree has no eligible node. A node becomes special once it is picked, or when the tree yields it
+ * with a nearly full disk. If many nodes are special, all nodes go into the queues. {@link #finish} restores the
+ * tournament trees.
  */
 final class GroupPlacement {
     /** From this part of the nodes on that have tasks of the service, all are offered in queues. */
@@ -30,6 +32,7 @@ final class GroupPlacement {
 
     private record Candidate(NodeLoad load, int failures, int ofService, long order) {
         static final Comparator<Candidate> BEST_FIRST = Comparator.comparingInt(Candidate::failures)
+                .thenComparing(candidate -> candidate.load().isLowOnDisk())
                 .thenComparingInt(Candidate::ofService)
                 .thenComparingLong(Candidate::order)
                 .thenComparing(candidate -> candidate.load().nodeId());
@@ -197,7 +200,9 @@ final class GroupPlacement {
                 }
                 NodeLoad load = branch.nodes.at(position);
                 suspend(load, branch);
-                if (filters.admits(load, 0)) {
+                if (load.isLowOnDisk()) {
+                    offer(load);
+                } else if (filters.admits(load, 0)) {
                     return load;
                 }
             }

@@ -1,5 +1,6 @@
 package io.skep.control.scheduler;
 
+import io.skep.common.NodeCondition;
 import io.skep.control.model.TaskStates;
 import io.skep.wire.DiscreteGenericResource;
 import io.skep.wire.GenericResource;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 /** The resources and host ports that tasks use on one node, updated incrementally. */
 public final class NodeLoad {
     private static final int RETIRED = -1;
+    private static final Set<String> DISK_CONDITIONS =
+            Set.of(NodeCondition.Type.DISK_FULL.id(), NodeCondition.Type.DISK_PRESSURE.id());
 
     /** A host port. */
     public record Port(PortConfig.Protocol protocol, int number) {}
@@ -32,6 +35,7 @@ public final class NodeLoad {
     private int slot;
     private @Nullable Node node;
     private boolean available;
+    private boolean lowOnDisk;
     private long nodeChangedAt;
     private int active;
     private int tasks;
@@ -100,6 +104,9 @@ public final class NodeLoad {
         this.available = newNode != null
                 && newNode.getStatus().getState() == NodeStatus.State.READY
                 && newNode.getSpec().getAvailability() == Availability.ACTIVE;
+        this.lowOnDisk = newNode != null
+                && newNode.getDescription().getConditionsList().stream()
+                        .anyMatch(condition -> DISK_CONDITIONS.contains(condition.getType()));
         freeNanoCpus += totalResources().getNanoCpus() - before.getNanoCpus();
         freeMemoryBytes += totalResources().getMemoryBytes() - before.getMemoryBytes();
     }
@@ -107,6 +114,11 @@ public final class NodeLoad {
     /** Returns whether the node is ready and takes new tasks. */
     boolean isAvailable() {
         return available;
+    }
+
+    /** Returns whether the node reports a full or nearly full disk. */
+    boolean isLowOnDisk() {
+        return lowOnDisk;
     }
 
     /** Returns the number of the change that last changed the node itself. */

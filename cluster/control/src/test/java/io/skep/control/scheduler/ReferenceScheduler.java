@@ -332,6 +332,9 @@ final class ReferenceScheduler implements Loop {
             return count < FAILURES_MAX ? 0 : count;
         });
         return byFailures
+                .thenComparing(load -> load.node() != null
+                        && load.node().getDescription().getConditionsList().stream()
+                                .anyMatch(condition -> condition.getType().startsWith("disk_")))
                 .thenComparingInt(load -> load.active(task.getServiceId()))
                 .thenComparingInt(ReferenceNodeLoad::active)
                 .thenComparing(load -> load.node() == null ? "" : load.node().getId());

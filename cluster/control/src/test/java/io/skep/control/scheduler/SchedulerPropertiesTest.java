@@ -177,6 +177,10 @@ class SchedulerPropertiesTest {
             if (random.nextInt(4) > 0) {
                 node.getSpecBuilder().getAnnotationsBuilder().putLabels("rack", "r" + random.nextInt(6));
             }
+            node.getDescriptionBuilder().clearConditions();
+            if (random.nextInt(5) == 0) {
+                node.getDescriptionBuilder().addConditionsBuilder().setType("disk_pressure");
+            }
             node.getSpecBuilder().setAvailability(random.nextInt(10) > 0 ? Availability.ACTIVE : Availability.DRAIN);
             node.getStatusBuilder().setState(random.nextInt(10) > 0 ? NodeStatus.State.READY : NodeStatus.State.DOWN);
             node.getDescriptionBuilder()

@@ -67,6 +67,23 @@ class SchedulerTest {
     }
 
     @Test
+    void usesANodeWithANearlyFullDiskLast() {
+        cluster = new TestCluster(
+                1,
+                node(
+                        "a",
+                        node -> node.getDescriptionBuilder()
+                                .addConditionsBuilder()
+                                .setType("disk_pressure")),
+                node("b", node -> {}));
+        create(spec -> spec.getPlacementBuilder().setMaxReplicas(2));
+        cluster.scale("web-id", 2);
+        assertThat(cluster.tasksOf("web-id")).extracting(Task::getNodeId).containsExactly("b", "b");
+        cluster.scale("web-id", 3);
+        assertThat(cluster.tasksOf("web-id")).extracting(Task::getNodeId).containsExactlyInAnyOrder("a", "b", "b");
+    }
+
+    @Test
     void aMissingPluginIsNamed() {
         create(spec -> spec.getContainerBuilder()
                 .addMounts(mount("nfs", Mount.Type.VOLUME))

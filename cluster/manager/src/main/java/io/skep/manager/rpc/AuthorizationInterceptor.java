@@ -14,6 +14,7 @@ import io.skep.wire.ClusterImagesGrpc;
 import io.skep.wire.ClusterRegistryGrpc;
 import io.skep.wire.DispatcherGrpc;
 import io.skep.wire.LogBrokerGrpc;
+import io.skep.wire.NeededImagesGrpc;
 import io.skep.wire.NodeCAGrpc;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.ResourceAllocatorGrpc;
@@ -43,6 +44,7 @@ public final class AuthorizationInterceptor implements ServerInterceptor {
             ClusterRegistryGrpc.SERVICE_NAME,
             DispatcherGrpc.SERVICE_NAME,
             LogBrokerGrpc.SERVICE_NAME,
+            NeededImagesGrpc.SERVICE_NAME,
             NodeCallsGrpc.SERVICE_NAME,
             VolumeLeasesGrpc.SERVICE_NAME,
             ResourceAllocatorGrpc.SERVICE_NAME,

@@ -16,6 +16,8 @@ import io.skep.engine.workspace.BuildWorkspace.CacheRecord;
 import io.skep.engine.workspace.BuildWorkspace.CachedLayer;
 import io.skep.engine.workspace.BuildWorkspace.Tree;
 import io.skep.image.oci.ContentDescriptor;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -40,6 +42,7 @@ public final class LayerCache {
 
     private final Containerd containerd;
     private final LayerStore layers;
+    private final InstantSource clock;
 
     /**
      * The entries that each running build stands on. Its lease takes one over only if that goes, which saves two writes
@@ -50,7 +53,11 @@ public final class LayerCache {
     /** The labels of the entries that were used last: containerd reads all leases to find one. */
     private final LinkedHashMap<String, Map<String, String>> recent = new LinkedHashMap<>(16, 0.75f, true);
 
-    public LayerCache(Containerd containerd, LayerStore layers) {
+    /** When a build last used each entry, since this engine started. */
+    private final Map<String, Instant> used = new HashMap<>();
+
+    public LayerCache(Containerd containerd, LayerStore layers, InstantSource clock) {
+        this.clock = clock;
         this.containerd = containerd;
         this.layers = layers;
     }
@@ -75,6 +82,7 @@ public final class LayerCache {
                 labels.getOrDefault(LABEL + "digest", ""),
                 Long.parseLong(labels.getOrDefault(LABEL + "size", "0")));
         Tree tree = on.with(layer, labels.getOrDefault(LABEL + "diff", ""));
+        used.put(id(key), clock.instant());
         borrowed.computeIfAbsent(lease, _ -> new HashMap<>()).put(id(key), tree);
         return (StepLayers.isSnapshotOnly(layer) || new ContentStore(containerd).has(layer.digest()))
                         && layers.has(tree.chainId())
@@ -151,6 +159,7 @@ public final class LayerCache {
 
     private synchronized void evict(String id) {
         recent.remove(id);
+        used.remove(id);
         borrowed.forEach((lease, trees) -> {
             Tree tree = trees.get(id);
             if (tree != null) {
@@ -182,6 +191,11 @@ public final class LayerCache {
         List<CacheRecord> old = all().stream().filter(unwanted).toList();
         old.forEach(each -> evict(PREFIX + each.id()));
         return old;
+    }
+
+    /** Returns when a build last used an entry; after a restart of the engine, when it was created. */
+    public synchronized Instant lastUsed(CacheRecord entry) {
+        return used.getOrDefault(PREFIX + entry.id(), entry.created());
     }
 
     /** Returns what is kept, the oldest first. */

@@ -202,24 +202,12 @@ final class Daemon {
 
     /** Begins to start the engine; without one this node is a manager only. */
     private @Nullable Engine engine() throws StartException {
-        Configuration.Engine wanted = configuration.engine();
-        if (!wanted.enabled()) {
+        if (!configuration.engine().enabled()) {
             withoutExecutor = WITHOUT_EXECUTOR + "\"engine\" is set to \"none\"";
             LOG.info("engine: disabled by the configuration; this node runs no containers");
             return null;
         }
-        EngineSettings settings = new EngineSettings(
-                configuration.dataRoot(),
-                configuration.execRoot(),
-                wanted.containerd(),
-                RuntimeScripts.write(wanted.runtimes(), configuration.dataRoot().resolve("runtimes")),
-                wanted.defaultRuntime(),
-                wanted.cgroupParent(),
-                wanted.registries(),
-                wanted.networks(),
-                wanted.containers(),
-                wanted.buildCacheBytes(),
-                wanted.sharedVolumeRoot());
+        EngineSettings settings = EngineConfiguration.settings(configuration);
         try {
             return register("engine", new Engine(settings, conditions));
         } catch (EngineException | IOException e) {

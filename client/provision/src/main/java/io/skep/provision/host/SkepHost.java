@@ -49,7 +49,10 @@ public final class SkepHost extends LinuxHost {
      */
     public void install(SkepPackage file, List<String> dependencies) throws IOException {
         api().close();
-        run(Map.of("FORMAT", file.format(), "PACKAGES", String.join(" ", dependencies)), "packages", "install");
+        run(
+                Map.of("FORMAT", file.format(), "BUILD", file.build(), "PACKAGES", String.join(" ", dependencies)),
+                "packages",
+                "install");
     }
 
     /** Ends an installation, and deletes the previous version. */

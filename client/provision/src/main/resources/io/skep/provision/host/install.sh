@@ -38,6 +38,8 @@ else
   systemctl --quiet enable skepd.socket skepd.service
 fi
 
+[ "$(cat "$(skep_home)/program/current")" = "$BUILD" ] || fail "the package did not install build $BUILD"
+
 if ! systemctl --quiet is-active docker.socket || [ -e /etc/systemd/system/skepd.socket.d/beside-docker.conf ]; then
   # The Debian package has restarted the daemon, unless that failed or a policy forbids it.
   if ! systemctl --quiet is-active skepd.service || [ "$(systemctl show --value -p InvocationID skepd.service)" = "$before" ]; then

@@ -167,6 +167,8 @@ final class ConvergenceCheck {
                 if (missing != null) {
                     return missing;
                 }
+            } else if (world.invariants().awaitsMissingVolume(task)) {
+                pending = true;
             } else if (now != TaskState.RUNNING || task.getDesiredState() != TaskState.RUNNING) {
                 return "task " + task.getId() + " of " + name + " on " + task.getNodeId() + " is " + now + ", desired "
                         + task.getDesiredState();

@@ -810,6 +810,11 @@ public final class Invariants {
         volumes.onRestore(state, nodeId, volume);
     }
 
+    /** Returns whether a task rightly waits on its node, because an operator adopted a copy that no longer exists. */
+    public boolean awaitsMissingVolume(Task task) {
+        return task.getStatus().getErr().contains("is missing on this node") && volumes.lacksAdoptedCopy(state, task);
+    }
+
     /** Returns whether a container on a node has a volume mounted. */
     public boolean isMounted(String nodeId, String volume) {
         return volumes.isMounted(nodeId, volume);

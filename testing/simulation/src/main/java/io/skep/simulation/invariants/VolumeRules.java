@@ -41,6 +41,7 @@ final class VolumeRules {
     private final ViolationRecorder verdict;
     private final SimulatedVolumes volumes;
     private final Map<String, History> histories = new HashMap<>();
+    private final Map<String, Long> adoptedGenerations = new HashMap<>();
     private final Map<String, Task> running = new LinkedHashMap<>();
 
     /** All tasks with volumes that were ever assigned; a node may start one that the state no longer has. */
@@ -83,6 +84,10 @@ final class VolumeRules {
             if (command.getUpdateVolume().hasRelease()
                     || command.getUpdateVolume().hasAdopt()) {
                 giveUp(state, command.getUpdateVolume().getName());
+            }
+            VolumeRecord volume = state.volumes().get(command.getUpdateVolume().getName());
+            if (volume != null && command.getUpdateVolume().hasAdopt()) {
+                adoptedGenerations.put(volume.getName(), volume.getGeneration());
             }
         }
     }
@@ -159,6 +164,13 @@ final class VolumeRules {
                 }
             }
         }
+    }
+
+    /** Returns whether an operator chose a copy for a task that was deleted while the request was under way. */
+    boolean lacksAdoptedCopy(ClusterState state, Task task) {
+        return VolumePredicates.records(state, task).stream()
+                .anyMatch(volume -> adoptedGenerations.getOrDefault(volume.getName(), 0L) == volume.getGeneration()
+                        && volumes.find(task.getNodeId(), volume.getName()) == null);
     }
 
     /** Returns whether a container on a node has a volume mounted. */

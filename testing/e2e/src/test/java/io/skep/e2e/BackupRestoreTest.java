@@ -3,10 +3,15 @@ package io.skep.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -16,23 +21,46 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** One cluster loses its manager, and is restored from a backup on a new host. */
+/**
+ * One cluster with a SQLite database on its worker is backed up, loses its manager, and finally loses all nodes. The
+ * scenarios build on each other.
+ */
 @ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class BackupRestoreTest {
+    private static final String HOME = System.getProperty("skep.home");
+    private static final String PASSWORD = "correct horse battery";
+    private static final String IMAGE = "localhost:5000/app:1";
+
     private final Lab lab = new Lab("backup", "10.62.77");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost first = lab.add(1);
     private final LabHost worker = lab.add(2);
     private final LabHost second = lab.add(3);
+    private final LabHost third = lab.add(4);
+    private final SqliteWriter database = new SqliteWriter(lab, "shop_db");
+    private final Path repository = lab.state().resolve("repository");
+
+    /** While this file exists, the worker's restic waits before the final pass. */
+    private final Path gate = lab.state().resolve("gate");
 
     @BeforeAll
     void form() throws IOException {
-        first.startWithContainers("--state-backup-interval", "1");
-        worker.startWithContainers();
+        first.startWithContainers("--state-backup-interval", "1", "--metrics-addr", first.address() + ":9323");
+        Path wrapper = Files.createDirectory(lab.state().resolve("bin")).resolve("restic");
+        Files.writeString(wrapper, """
+                #!/bin/sh
+                case "$*" in *--parent*) while [ -e %s ]; do sleep 0.1; done ;; esac
+                exec /usr/bin/restic "$@"
+                """.formatted(gate));
+        Files.setAttribute(wrapper, "unix:mode", 0755);
+        worker.startWithContainers(List.of("env", "PATH=" + wrapper.getParent() + ":" + System.getenv("PATH")));
         second.startWithContainers();
+        third.startWithContainers();
         worker.load(lab.image());
+        first.load(lab.image());
+        SqliteWriter.loadImage(lab, List.of(worker, third));
         swarm.init(first);
         swarm.join(worker, "worker");
         first.docker("secret", "create", "token", file("token", "s3cr3t-value")).expect();
@@ -52,7 +80,18 @@ class BackupRestoreTest {
                         "-h",
                         "/run/secrets")
                 .expect();
+        first.docker("node", "update", "--label-add=database=no", first.name()).expect();
+        first.skep("registry", "up").expect();
+        first.docker("tag", "bb:1", IMAGE).expect();
+        database.create(
+                first, "src=shop_data,volume-label=io.skep.volume=pinned", "--constraint=node.labels.database!=no");
         awaitServedThrough(first);
+        database.awaitWrite(first);
+        Await.until(
+                "the image is pushed",
+                LabSwarm.SOON,
+                () -> first.docker("push", IMAGE).status() == 0,
+                () -> "");
     }
 
     @AfterAll
@@ -78,8 +117,129 @@ class BackupRestoreTest {
         assertThat(result.err()).contains(message).hasLineCount(1);
     }
 
+    private String restic(String... arguments) {
+        List<String> command = new ArrayList<>(List.of("restic", "--no-cache", "-r", repository.toString()));
+        command.addAll(List.of(arguments));
+        return Shell.run(Shell.COMMAND_TIMEOUT, Map.of("RESTIC_PASSWORD", PASSWORD), command)
+                .expect();
+    }
+
+    private String databaseState() {
+        return worker.docker("ps", "--filter=name=shop_db", "--format={{.State}}")
+                .expect();
+    }
+
+    private String post(String path, String body) {
+        try {
+            var response = first.api().send("POST", path, body, Shell.COMMAND_TIMEOUT);
+            assertThat(response.status()).as(response.body()).isEqualTo(200);
+            return response.body();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private String backUp() {
+        return post("/skep/backup/run", "{\"Volumes\": [\"shop_data\"]}");
+    }
+
+    private void label(String label) {
+        first.docker("service", "update", "--detach", "--label-add", label, "shop_db")
+                .expect();
+    }
+
     @Test
     @Order(1)
+    void plainResticReadsAConsistentDatabase() throws IOException {
+        String passwordFile = file("repository-password", "\uFEFF" + PASSWORD + "\r\n");
+        first.skep("backup", "configure", "--repository=" + repository, "--password-file=" + passwordFile, "--every=0")
+                .expect();
+        List<String> acknowledged = database.acknowledged();
+
+        assertThat(first.skep("backup", "run").expect())
+                .contains("volume shop_data: snapshot", "registry: snapshot", "state: snapshot", "retention: done");
+
+        Path restored = lab.state().resolve("restored");
+        restic("restore", "latest", "--tag=volume=shop_data", "--target=" + restored);
+        assertThat(Shell.run("sqlite3", restored + "/_data/db", "pragma integrity_check; select * from rows")
+                        .lines())
+                .startsWith("ok")
+                .containsAll(acknowledged);
+        assertThat(restic("snapshots")).doesNotContain("partial");
+        assertThat(Files.readString(first.log())
+                        + Files.readString(worker.log())
+                        + first.api()
+                                .send("GET", "/skep/backup", "", LabSwarm.SOON)
+                                .body())
+                .contains(repository.toString())
+                .doesNotContain(PASSWORD);
+    }
+
+    @Test
+    @Order(2)
+    void aFailedDumpIsShownUntilABackupSucceeds() {
+        label("io.skep.backup.command=echo no space >&2; exit 3");
+        assertFails(first.skep("backup", "run", "shop_data"), "exited with 3: no space");
+
+        Await.until(
+                "skep why explains it",
+                LabSwarm.SOON,
+                () -> first.skep("why", "shop_db").out().contains("the backup of volume shop_data failed"),
+                () -> first.skep("why", "shop_db").out());
+        assertThat(Shell.run("curl", "-s", "--noproxy", "*", first.address() + ":9323/metrics")
+                        .expect())
+                .contains("skep_backups_failed{kind=\"volume\"} 1", "skep_backups_failed{kind=\"state\"} 0");
+
+        label("io.skep.backup.command=sqlite3 -cmd '.timeout 5000' /data/db '.backup /data/dump.db'");
+        assertThat(backUp()).contains("Snapshot");
+        assertThat(restic("ls", "latest")).contains("/_data/dump.db");
+        first.skep("backup", "status").expect();
+    }
+
+    @Test
+    @Order(3)
+    void aPauseEndsAtTheLimitAndAfterACrash() throws IOException {
+        label("io.skep.backup=pause");
+        Files.createFile(gate);
+        post("/skep/backup", "{\"MaxDowntimeSeconds\": 1}");
+        assertThat(backUp()).contains("exceeded the downtime limit of 1 s");
+        assertThat(databaseState()).isEqualTo("running");
+
+        post("/skep/backup", "{\"MaxDowntimeSeconds\": 600}");
+        var run = CompletableFuture.supplyAsync(this::backUp);
+        Await.untilEquals("the database is paused", LabSwarm.SOON, "paused", this::databaseState);
+        worker.kill();
+        assertThat(run.join()).contains("is down");
+        worker.restart();
+        Files.delete(gate);
+
+        database.assertNothingLost(first);
+        assertThat(Files.readString(worker.log())).contains("unpausing a container after an interrupted backup");
+    }
+
+    @Test
+    @Order(4)
+    void aVolumeGoesBackInTimeAndItsNewerDataIsKept() {
+        label("io.skep.backup=stop");
+        List<String> older = database.acknowledged();
+        assertThat(backUp()).contains("Snapshot");
+        String time = Instant.now().toString();
+        database.assertNothingLost(first);
+        String newer = database.acknowledged().getLast();
+        label("io.skep.backup=pause");
+        assertThat(backUp()).contains("Snapshot");
+
+        first.skep("volume", "restore", "shop_data", "--at", time).expect();
+
+        assertThat(database.rows(database.awaitWrite(first))).containsAll(older).doesNotContain(newer);
+        String kept = worker.docker("volume", "ls", "--filter=name=shop_data.replaced-", "--format={{.Mountpoint}}")
+                .expect();
+        assertThat(worker.exec("sqlite3", kept + "/db", "select * from rows").lines())
+                .contains(newer);
+    }
+
+    @Test
+    @Order(5)
     void aNewManagerTakesOverTheSurvivingWorker() throws IOException {
         String key = lab.state().resolve("key").toString();
         String otherKey = lab.state().resolve("other-key").toString();
@@ -99,12 +259,13 @@ class BackupRestoreTest {
         assertFails(second.skep("restore", backup.toString(), "-i", otherKey), "wrong key");
         assertThat(second.skep("restore", backup.toString(), "-i", key, "--dry-run")
                         .expect())
-                .contains("create service web", "for worker " + worker.name() + ", which keeps 1 task");
+                .contains("create service web", "for worker " + worker.name() + ", which keeps 2 tasks");
         assertThat(second.docker("info", "--format", "{{.Swarm.LocalNodeState}}")
                         .expect())
                 .isEqualTo("inactive");
 
-        second.skep("restore", backup.toString(), "-i", key).expect();
+        assertThat(second.skep("restore", backup.toString(), "-i", key).expect())
+                .contains("Restored the registry's images");
 
         awaitServedThrough(second);
         Await.until(
@@ -115,5 +276,70 @@ class BackupRestoreTest {
         assertThat(worker.docker("ps", "-q").lines()).isEqualTo(containers);
         assertThat(second.docker("service", "ps", "-q", "web").expect()).isEqualTo(tasks);
         second.docker("node", "rm", first.name()).expect();
+    }
+
+    @Test
+    @Order(6)
+    void theManualRestoresEverythingAfterTheLossOfAllNodes() throws IOException {
+        List<String> rows = database.rows(database.awaitWrite(second));
+        String definitions = definitions(second);
+        second.skep("backup", "configure", "--every=10s").expect();
+        Await.until(
+                "a scheduled run has saved the state",
+                LabSwarm.SOON,
+                () -> read(second.log()).contains("backup: state: done"),
+                () -> read(second.log()));
+        second.powerOff();
+        worker.powerOff();
+
+        for (String command : manualCommands("## Restore everything")) {
+            String local = command.replace("/mnt/backup/skep", repository.toString())
+                    .replace("192.168.1.11", third.address())
+                    .replace("oak", third.name());
+            Shell.run(
+                            Shell.COMMAND_TIMEOUT,
+                            Map.of("DOCKER_HOST", third.socket(), "PATH", HOME + "/bin:" + System.getenv("PATH")),
+                            List.of("bash", "-ec", "cd " + lab.state() + "; " + local))
+                    .expect();
+        }
+
+        assertThat(definitions(third)).isEqualTo(definitions);
+        assertThat(database.awaitWrite(third)).isSameAs(third);
+        assertThat(database.rows(third)).containsAll(rows);
+        third.docker("service", "update", "--detach", "--image=" + IMAGE, "--constraint-rm=node.role==worker", "web")
+                .expect();
+        awaitServedThrough(third);
+    }
+
+    private static String read(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns the commands of a section of the manual, without its hidden steps. */
+    private static List<String> manualCommands(String heading) {
+        String page = read(Path.of(HOME, "docs/operations/volume-backups.md"));
+        int start = page.indexOf(heading);
+        String section = page.substring(start, page.indexOf("\n## ", start)).replaceAll("<!--.*-->", "");
+        List<String> commands = ManualPage.steps(heading, section).stream()
+                .map(ManualPage.Step::command)
+                .toList();
+        assertThat(commands).isNotEmpty();
+        return commands;
+    }
+
+    private static String definitions(LabHost manager) {
+        String format = "--format={{.ID}} {{.Version.Index}} {{json .Spec}}";
+        return String.join(
+                "\n",
+                manager.docker("service", "inspect", format, "web", "shop_db").expect(),
+                manager.docker("secret", "inspect", format, "token").expect(),
+                manager.docker("network", "inspect", "--format={{.Id}} {{json .IPAM}}", "ingress")
+                        .expect(),
+                manager.docker("swarm", "join-token", "-q", "worker").expect(),
+                manager.docker("swarm", "ca").expect());
     }
 }

@@ -221,7 +221,7 @@ public final class RepositoryEndpoints {
         BackupCluster cluster = cluster();
         ClusterState state = cluster.read();
         BackupRunner runner = new BackupRunner(cluster, directories);
-        Node chosen = in.text("Node").isEmpty() ? null : ObjectLookup.find(state, Kind.NODE, in.text("Node"));
+        Node chosen = in.text("Node").isEmpty() ? null : findNode(state, in.text("Node"));
         ResticSnapshot snapshot = runner.find(ResticSnapshot.volumeTag(name), at);
         Node target = chosen != null ? chosen : defaultTarget(state, name);
         VolumeJob job = runner.restoreVolume(name, target.getId(), snapshot);
@@ -232,6 +232,15 @@ public final class RepositoryEndpoints {
             write(out, snapshot);
             out.text("Node", DisplayFormat.name(target));
         }));
+    }
+
+    /** A replacement often has the host name of the lost node, which is still listed. */
+    private static Node findNode(ClusterState state, String reference) {
+        List<Node> ready = state.nodes().values().stream()
+                .filter(node -> ObjectLookup.nodeName(node).equals(reference)
+                        && node.getStatus().getState() == NodeStatus.State.READY)
+                .toList();
+        return ready.size() == 1 ? ready.getFirst() : ObjectLookup.find(state, Kind.NODE, reference);
     }
 
     private static Node defaultTarget(ClusterState state, String name) {

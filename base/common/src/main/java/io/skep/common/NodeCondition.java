@@ -22,6 +22,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
         DISK_PRESSURE,
         DUPLICATE_IDENTITY,
         LOCAL_BACKUP,
+        MANAGER_FAILED,
         PORT_CONFLICT,
         REPAIR_FAILED,
         SHARED_VOLUME_ROOT,

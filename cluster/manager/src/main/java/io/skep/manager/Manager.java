@@ -52,6 +52,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -262,6 +263,14 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         return consensus.leadership().ready()
                 ? Duration.ZERO
                 : peers.leaderClock().skew();
+    }
+
+    /** Returns the fatal error that stopped Raft on this manager, if there was one. Only a restart recovers from it. */
+    public Optional<String> failure() {
+        CompletableFuture<Void> stopped = consensus.stopped();
+        return stopped.isCompletedExceptionally()
+                ? Optional.of(Objects.requireNonNullElse(stopped.exceptionNow().getMessage(), "see the daemon's log"))
+                : Optional.empty();
     }
 
     /** Returns the hosts that this manager has rejected lately as copies of a node. */

@@ -80,7 +80,7 @@ public final class RaftConsensus implements Consensus {
 
     /**
      * Completes when this manager's part in the quorum has ended: normally by {@link #close()}, exceptionally when an
-     * entry cannot be applied or the engine failed, which only a new start can mend.
+     * entry cannot be applied or the engine failed, which requires a restart.
      */
     public CompletableFuture<Void> stopped() {
         return node.stopped();

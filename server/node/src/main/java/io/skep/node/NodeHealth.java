@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Raises and clears the conditions about a swarm node's address, identity and clock skew. Thread-safe. */
+/** Raises and clears the conditions about a swarm node's address, identity, clock skew and manager. Thread-safe. */
 final class NodeHealth {
     private static final String MANAGERS = "managers";
 
@@ -102,7 +102,18 @@ final class NodeHealth {
         }
         conditions.replace(NodeCondition.Type.ADDRESS, addresses);
         conditions.replace(NodeCondition.Type.DUPLICATE_IDENTITY, duplicates);
+        conditions.replace(NodeCondition.Type.MANAGER_FAILED, manager == null ? List.of() : failureOf(manager));
         updateSkew(manager == null ? agentSkew : manager.clockSkew());
+    }
+
+    private static List<NodeCondition> failureOf(Manager manager) {
+        return manager.failure().stream()
+                .map(cause -> new NodeCondition(
+                        NodeCondition.Type.MANAGER_FAILED,
+                        "",
+                        "this manager left the quorum after a fatal Raft error: " + cause,
+                        "restart the daemon on this node:\nsystemctl restart skepd"))
+                .toList();
     }
 
     private void updateSkew(Duration skew) {
@@ -132,5 +143,6 @@ final class NodeHealth {
         conditions.clear(NodeCondition.Type.CLOCK_SKEW, MANAGERS);
         conditions.replace(NodeCondition.Type.ADDRESS, List.of());
         conditions.replace(NodeCondition.Type.DUPLICATE_IDENTITY, List.of());
+        conditions.replace(NodeCondition.Type.MANAGER_FAILED, List.of());
     }
 }

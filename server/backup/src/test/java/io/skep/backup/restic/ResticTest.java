@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the real restic. Its servers are on the loopback address. */
+@Tag("slow")
 final class ResticTest {
     private static final String PASSWORD = "the repository's password";
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -23,9 +23,10 @@ class InstallTest {
     private static final String PACKAGE = ARM ? "skep-arm64.deb" : "skep-amd64.deb";
 
     /** Lists the files on a host that could be Skep's. */
-    private static final String FILES =
-            "find /etc /run /usr/{bin,lib,share/doc} /var/lib/{systemd,dpkg/info} -maxdepth 4"
-                    + " \\( -name '*skep*' -o -name 'docker' -o -name docker.sock \\) -prune -print";
+    private static final String FILES = """
+            find /etc /usr/{bin,lib,share/doc} /var/lib/{systemd,dpkg/info} /run/systemd/system -maxdepth 4 -name '*skep*' -prune
+            find /run /usr/bin -maxdepth 1 -name '*skep*' -o -name docker -o -name docker.sock
+            """;
 
     @TempDir
     private static Path folder;

@@ -2,6 +2,8 @@ package io.skep.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
@@ -34,6 +36,8 @@ class DashboardTest {
         board.docker("node", "update", "--label-add", "rack=a" + controls, board.name())
                 .expect();
 
+        failBackup(board);
+
         ProcessBuilder command = new ProcessBuilder(HOME + "/bin/skep", "dashboard");
         command.environment().put("DOCKER_HOST", board.socket());
         Process server = command.redirectErrorStream(true).start();
@@ -42,6 +46,11 @@ class DashboardTest {
             assertThat(address).startsWith("http://127.0.0.1:");
             browser.open(address);
             browser.awaitText("2 of 3 tasks running");
+
+            browser.awaitText("2 backups failed or overdue");
+            browser.click("2 backups failed or overdue");
+            browser.awaitText("the backup of the cluster state failed");
+            browser.click("All services");
 
             browser.click(board.name());
             browser.awaitText("rack=a\\u009b\\u202e");
@@ -76,6 +85,21 @@ class DashboardTest {
             server.destroy();
             server.waitFor();
         }
+    }
+
+    /** The state and retention steps fail, because the repository is gone. */
+    private void failBackup(LabHost host) throws IOException {
+        Path repository = lab.state().resolve("repository");
+        Path password = Files.writeString(lab.state().resolve("password"), "secret");
+        host.skep("backup", "configure", "--repository=" + repository, "--password-file=" + password)
+                .expect();
+        Files.delete(repository.resolve("config"));
+        assertThat(host.skep("backup", "run").status()).isEqualTo(1);
+        Await.until(
+                "the leader raises the conditions",
+                LabSwarm.SOON,
+                () -> host.docker("info").toString().contains("the removal of old backups failed"),
+                () -> host.docker("info").toString());
     }
 
     private static void create(LabHost board, String name, String flag, String value) {

@@ -3,10 +3,10 @@ package io.skep.provision.apply;
 import io.skep.provision.host.GlusterHost;
 import io.skep.provision.host.LinuxHost;
 import io.skep.provision.inventory.StorageSection;
+import io.skep.provision.plan.AddressPlanner;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import io.skep.provision.plan.HostPlan;
-import io.skep.provision.plan.NodeAddresses;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -159,7 +159,7 @@ final class ClusterStorage {
                 member.gluster()
                         .openFirewall(
                                 member.firewall(),
-                                NodeAddresses.link(host.facts().machine(), host.address()),
+                                AddressPlanner.link(host.facts().machine(), host.address()),
                                 rules(member));
             }
         });

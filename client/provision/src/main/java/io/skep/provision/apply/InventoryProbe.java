@@ -8,7 +8,7 @@ import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.inventory.InventoryHost.Role;
-import io.skep.provision.plan.NodeAddresses;
+import io.skep.provision.plan.AddressPlanner;
 import io.skep.provision.ssh.SshTarget;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -69,12 +69,12 @@ public final class InventoryProbe {
                     : Role.WORKER;
             InventoryHost host = new InventoryHost(target, role, probed.engine(), "", Map.of(), Map.of());
             SwarmFacts swarm = facts.swarm();
-            if (swarm != null && facts.isMember() && !swarm.address().equals(NodeAddresses.advertised(host, facts))) {
+            if (swarm != null && facts.isMember() && !swarm.address().equals(AddressPlanner.advertised(host, facts))) {
                 host = new InventoryHost(target, role, probed.engine(), swarm.address(), Map.of(), Map.of());
             }
             hosts.add(host);
             progress.note(host.name() + ": " + facts.machine().operatingSystem() + ", "
-                    + facts.machine().architecture() + ", " + NodeAddresses.advertised(host, facts) + ": "
+                    + facts.machine().architecture() + ", " + AddressPlanner.advertised(host, facts) + ": "
                     + host.engine().text() + " " + role.text());
         }
         return hosts;

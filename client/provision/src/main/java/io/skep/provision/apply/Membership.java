@@ -2,11 +2,11 @@ package io.skep.provision.apply;
 
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.InventoryHost;
+import io.skep.provision.plan.AddressPlanner;
 import io.skep.provision.plan.ClusterNode;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
-import io.skep.provision.plan.NodeAddresses;
 import io.skep.provision.plan.NodeLabels;
 import io.skep.provision.ssh.JsonView;
 import io.skep.provision.ssh.RemoteApi;
@@ -152,7 +152,7 @@ final class Membership {
     }
 
     private static String listenAddress(HostPlan host) {
-        return host.address().contains(":") ? NodeAddresses.withPort("::", 2377) : "0.0.0.0:2377";
+        return host.address().contains(":") ? AddressPlanner.withPort("::", 2377) : "0.0.0.0:2377";
     }
 
     private void demote(String id) throws IOException {

@@ -7,13 +7,13 @@ import io.skep.provision.host.SkepPackage;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.StorageSection;
+import io.skep.provision.plan.AddressPlanner;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import io.skep.provision.plan.ClusterPlanner;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.LocalState;
-import io.skep.provision.plan.NodeAddresses;
 import io.skep.provision.plan.PlanOptions;
 import io.skep.provision.ssh.JsonView;
 import java.io.IOException;
@@ -147,7 +147,8 @@ public final class Provisioner {
         String name = host.host().name();
         if (host.has(HostStep.FIREWALL)) {
             progress.status(name, "opening the firewall");
-            driver.openFirewall(host.facts(), NodeAddresses.link(host.facts().machine(), host.address()), host.rules());
+            driver.openFirewall(
+                    host.facts(), AddressPlanner.link(host.facts().machine(), host.address()), host.rules());
         }
         boolean configures = host.has(HostStep.CONFIGURE) && !host.isServing();
         if (driver instanceof SkepHost skep) {

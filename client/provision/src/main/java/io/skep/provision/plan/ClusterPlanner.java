@@ -46,9 +46,9 @@ public final class ClusterPlanner {
         planSettings();
         List<ClusterNode> removals = removals();
         Map<String, String> contexts = contexts();
-        String pool = NodeAddresses.pool(observed.hosts().values());
-        if (founder != null && !pool.equals(NodeAddresses.DEFAULT_POOL)) {
-            warnings.add("the hosts use a part of " + NodeAddresses.DEFAULT_POOL
+        String pool = AddressPlanner.pool(observed.hosts().values());
+        if (founder != null && !pool.equals(AddressPlanner.DEFAULT_POOL)) {
+            warnings.add("the hosts use a part of " + AddressPlanner.DEFAULT_POOL
                     + ", so overlay networks get subnets of " + pool);
         }
         long managers =
@@ -203,8 +203,8 @@ public final class ClusterPlanner {
         Map<String, String> contexts = new LinkedHashMap<>();
         for (HostPlan host : hosts) {
             String endpoint = "tcp://"
-                    + NodeAddresses.withPort(
-                            NodeAddresses.endpoint(host.host(), host.address()), DaemonSettings.API_PORT);
+                    + AddressPlanner.withPort(
+                            AddressPlanner.endpoint(host.host(), host.address()), DaemonSettings.API_PORT);
             contexts.put(inventory.name() + "-" + host.facts().machine().safeName(), endpoint);
             if (host.host().isManager()) {
                 contexts.putIfAbsent(inventory.name(), endpoint);

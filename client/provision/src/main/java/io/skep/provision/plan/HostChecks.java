@@ -153,7 +153,7 @@ final class HostChecks {
     }
 
     private void checkSubnets(HostPlan host, @Nullable ClusterFacts cluster) {
-        List<Subnet> lan = NodeAddresses.lan(host.facts().machine());
+        List<Subnet> lan = AddressPlanner.lan(host.facts().machine());
         if (cluster != null && host.node() == null) {
             cluster.networks()
                     .forEach((subnet, name) -> lan.stream()

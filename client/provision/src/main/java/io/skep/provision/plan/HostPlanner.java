@@ -35,10 +35,10 @@ final class HostPlanner {
         this.observed = observed;
         this.local = local;
         observed.hosts().forEach((host, facts) -> {
-            String address = NodeAddresses.advertised(host, facts);
-            sources.add(NodeAddresses.source(facts.machine(), address));
+            String address = AddressPlanner.advertised(host, facts);
+            sources.add(AddressPlanner.source(facts.machine(), address));
             if (host.isManager()) {
-                managers.add(NodeAddresses.withPort(address, 2377));
+                managers.add(AddressPlanner.withPort(address, 2377));
             }
         });
     }
@@ -46,14 +46,14 @@ final class HostPlanner {
     /** Plans a host; the {@code founder} creates the cluster. */
     HostPlan plan(InventoryHost host, HostFacts facts, boolean founder) {
         Map<HostStep, String> steps = new EnumMap<>(HostStep.class);
-        String address = NodeAddresses.advertised(host, facts);
+        String address = AddressPlanner.advertised(host, facts);
         ClusterNode node = observed.node(facts);
         DaemonSettings settings =
                 DaemonSettings.desired(inventory, host, facts.daemon(), addressSettings(host, facts, address));
 
         List<FirewallRule> rules = new ArrayList<>();
         if (!facts.machine().firewall().isEmpty()) {
-            rules.addAll(NodeAddresses.rules(sources, settings.values().containsKey("lan-domain")));
+            rules.addAll(AddressPlanner.rules(sources, settings.values().containsKey("lan-domain")));
             rules.removeAll(facts.machine().firewallRules());
         }
         if (!rules.isEmpty()) {
@@ -76,7 +76,7 @@ final class HostPlanner {
         }
 
         List<String> names = Stream.of(
-                        NodeAddresses.endpoint(host, address),
+                        AddressPlanner.endpoint(host, address),
                         address,
                         host.target().host())
                 .map(name -> name.toLowerCase(Locale.ROOT))
@@ -104,7 +104,7 @@ final class HostPlanner {
         }
         if (managed.contains(ADVERTISE) || hasMoved(facts, address)) {
             MachineFacts machine = facts.machine();
-            String link = NodeAddresses.link(machine, address);
+            String link = AddressPlanner.link(machine, address);
             // An interface is followed if its address changes again.
             boolean alone = !address.contains(":")
                     && machine.addresses().stream()
@@ -121,7 +121,7 @@ final class HostPlanner {
                 && !swarm.managers().isEmpty()
                 && swarm.managers().stream()
                         .filter(managers::contains)
-                        .allMatch(NodeAddresses.withPort(address, 2377)::equals)
+                        .allMatch(AddressPlanner.withPort(address, 2377)::equals)
                 && !managers.containsAll(swarm.managers());
         if (lost) {
             settings.put(MANAGERS, managers);

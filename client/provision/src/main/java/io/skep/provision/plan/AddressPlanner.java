@@ -16,10 +16,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Chooses the addresses of nodes, the overlay address pool and the firewall rules from the hosts' networks. */
-public final class NodeAddresses {
+public final class AddressPlanner {
     static final String DEFAULT_POOL = "10.0.0.0/8";
 
-    private NodeAddresses() {}
+    private AddressPlanner() {}
 
     /** Returns the address that a host is to advertise, or nothing if it has none. */
     public static String advertised(InventoryHost host, HostFacts facts) {

@@ -124,6 +124,11 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                     fail("volume " + claim.getName() + " is missing", false);
                     return;
                 }
+                // As on a real node: a task that the leader rejected counts as stopped before its container is.
+                if (world.invariants().isWritten(operation.getNodeId(), claim.getName())) {
+                    fail("a container writes to volume " + claim.getName(), false);
+                    return;
+                }
                 data.put(claim.getName(), copy == null ? 0 : copy.lastWrite);
             }
             volumes.transfers.putIfAbsent(attempt(), data);

@@ -820,6 +820,11 @@ public final class Invariants {
         return volumes.isMounted(nodeId, volume);
     }
 
+    /** Returns whether a container on a node writes to a volume. */
+    public boolean isWritten(String nodeId, String volume) {
+        return volumes.isWritten(nodeId, volume);
+    }
+
     /** Returns the ids of the tasks whose containers run on a node. */
     public Set<String> running(String nodeId) {
         Set<String> found = new HashSet<>();

@@ -173,6 +173,11 @@ final class VolumeRules {
                         && volumes.find(task.getNodeId(), volume.getName()) == null);
     }
 
+    boolean isWritten(String nodeId, String name) {
+        return running.values().stream()
+                .anyMatch(task -> task.getNodeId().equals(nodeId) && VolumePredicates.writes(task, name));
+    }
+
     /** Returns whether a container on a node has a volume mounted. */
     boolean isMounted(String nodeId, String name) {
         return running.values().stream()

@@ -193,7 +193,7 @@ public final class RaftNode implements AutoCloseable {
 
     private void run() {
         publishMembers();
-        threads.add(new Thread(() -> guard(this::runEventLoop), "raft-events"));
+        threads.add(new Thread(this::runEventThread, "raft-events"));
         threads.add(new Thread(() -> guard(this::runDiskLoop), "raft-disk"));
         threads.add(new Thread(() -> guard(this::runApplyLoop), "raft-state"));
         for (Thread thread : threads) {
@@ -413,29 +413,34 @@ public final class RaftNode implements AutoCloseable {
         inbox.add(new RaftInput.Applied(0));
     }
 
-    private void runEventLoop() throws InterruptedException {
-        List<RaftInput> batch = new ArrayList<>();
+    private void runEventThread() {
         try {
-            while (!stopping) {
-                long wait = core.deadline() - now();
-                RaftInput first = wait <= 0 ? inbox.poll() : inbox.poll(wait, TimeUnit.MILLISECONDS);
-                batch.clear();
-                if (first != null) {
-                    batch.add(first);
-                    inbox.drainTo(batch, BATCH_MAX - 1);
-                }
-                for (RaftInput input : batch) {
-                    if (input instanceof RaftInput.Received received) {
-                        inboxMessages.decrementAndGet();
-                        inboxBytes.addAndGet(-received.message().getSerializedSize());
-                    }
-                }
-                perform(core.step(now(), batch));
-            }
+            // The guard records a failure before the state machine's thread can end and report a normal stop.
+            guard(this::runEventLoop);
         } finally {
             stopping = true;
             diskWork.add(List.of());
             stateWork.add(() -> stateEnds = true);
+        }
+    }
+
+    private void runEventLoop() throws InterruptedException {
+        List<RaftInput> batch = new ArrayList<>();
+        while (!stopping) {
+            long wait = core.deadline() - now();
+            RaftInput first = wait <= 0 ? inbox.poll() : inbox.poll(wait, TimeUnit.MILLISECONDS);
+            batch.clear();
+            if (first != null) {
+                batch.add(first);
+                inbox.drainTo(batch, BATCH_MAX - 1);
+            }
+            for (RaftInput input : batch) {
+                if (input instanceof RaftInput.Received received) {
+                    inboxMessages.decrementAndGet();
+                    inboxBytes.addAndGet(-received.message().getSerializedSize());
+                }
+            }
+            perform(core.step(now(), batch));
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(1)
 class ManualTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
     private static final Path SUBCOMMANDS = HOME.resolve("testing/e2e/src/test/data/manual/subcommands.md");

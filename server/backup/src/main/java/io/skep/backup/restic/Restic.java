@@ -22,6 +22,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,7 @@ public final class Restic implements AutoCloseable {
     private static final int LISTING_BYTES_MAX = 16 << 20;
     private static final int IDS_PER_COMMAND = 500;
     private static final int INCOMPLETE_SNAPSHOT = 3;
+    private static final Pattern SNAPSHOT_SAVED = Pattern.compile("snapshot ([0-9a-f]{8,64}) saved");
 
     private final BackupRepository repository;
     private final Path directory;
@@ -186,7 +189,8 @@ public final class Restic implements AutoCloseable {
     }
 
     private ProcessBuilder backupCommand(String clusterId, String tag) {
-        return command(List.of("backup", "--json", "--host", ResticSnapshot.HOST_PREFIX + clusterId, "--tag", tag));
+        // Without --json, with which restic 0.14 omits the cause of most errors about a file.
+        return command(List.of("backup", "--host", ResticSnapshot.HOST_PREFIX + clusterId, "--tag", tag));
     }
 
     private Saved save(ProcessBuilder command, Duration timeout) throws IOException, InterruptedException {
@@ -199,7 +203,7 @@ public final class Restic implements AutoCloseable {
                 return new Saved(snapshot, complete);
             }
             ResticException failure = process.failure();
-            if (!snapshot.isEmpty()) {
+            if (!snapshot.isEmpty() && process.exitCode() == INCOMPLETE_SNAPSHOT) {
                 // restic saves a snapshot without the files that it could not read.
                 forget(List.of(snapshot));
             }
@@ -211,10 +215,10 @@ public final class Restic implements AutoCloseable {
         String id = "";
         BufferedReader reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8));
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-            if (line.startsWith("{\"message_type\":\"summary\"")
-                    && JsonTree.read(line.getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> summary
-                    && summary.get("snapshot_id") instanceof String found) {
-                id = found;
+            // The last match counts, because progress lines contain file names.
+            Matcher saved = SNAPSHOT_SAVED.matcher(line);
+            if (saved.matches()) {
+                id = saved.group(1);
             }
         }
         return id;

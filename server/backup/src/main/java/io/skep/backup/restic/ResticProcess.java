@@ -107,8 +107,9 @@ final class ResticProcess {
         if (line.isEmpty() || line.contains("at least one source file could not be read")) {
             return;
         }
-        // restic 0.14 prints only the errno of a file's error.
-        onlyVanishedFiles &= line.contains("no such file or directory") || line.contains("\"Err\":2}");
+        // The second text is for a file that was deleted and created again as another type.
+        onlyVanishedFiles &=
+                line.endsWith(": no such file or directory") || line.contains(" changed type, refusing to archive");
         String text = line;
         for (String secret : secrets) {
             text = text.replace(secret, "(hidden)");

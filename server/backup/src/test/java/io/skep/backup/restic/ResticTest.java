@@ -17,6 +17,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -114,6 +116,65 @@ final class ResticTest {
             Path restored = restic.restore(newest, root.resolve("restored"));
             assertThat(restored.resolve("file")).hasContent("newer");
             assertThat(Files.getPosixFilePermissions(restored)).isEqualTo(Files.getPosixFilePermissions(data));
+        }
+    }
+
+    private BackupRepository localRepository() throws Exception {
+        return new RepositorySetup(directories())
+                .prepare(repository(root.resolve("repository").toString()).build(), "");
+    }
+
+    /** The cause also tells a file that vanished just before it was opened from one that is missing in the backup. */
+    @Test
+    @Tag("privileged")
+    void aFileThatCannotBeOpenedFailsTheBackupWithTheCause() throws Exception {
+        Path data = Files.createDirectories(root.resolve("volume/_data"));
+        String file = Files.createFile(data.resolve("write-only")).toString();
+        // Even root cannot open this one for reading.
+        assertThat(new ProcessBuilder("mount", "--bind", "-r", "/proc/sys/vm/compact_memory", file)
+                        .start()
+                        .waitFor())
+                .isZero();
+        try (Restic restic = new Restic(localRepository(), directories())) {
+            assertThatThrownBy(() -> restic.backUp(data, "one", "volume=a", TIMEOUT))
+                    .hasMessageContaining("_data/write-only: permission denied");
+            assertThat(restic.snapshots()).isEmpty();
+        } finally {
+            new ProcessBuilder("umount", file).start().waitFor();
+        }
+    }
+
+    @Test
+    void filesThatVanishDoNotFailALiveBackup() throws Exception {
+        Path data = Files.createDirectories(root.resolve("volume/_data"));
+        Files.writeString(data.resolve("db"), "rows");
+        BackupRepository local = localRepository();
+        AtomicBoolean done = new AtomicBoolean();
+        FutureTask<Void> writer = new FutureTask<>(() -> {
+            while (!done.get()) {
+                for (int i = 0; i < 50; i++) {
+                    Files.createFile(data.resolve("journal-" + i));
+                }
+                for (int i = 0; i < 50; i++) {
+                    Files.delete(data.resolve("journal-" + i));
+                }
+            }
+            return null;
+        });
+        Thread.ofPlatform().start(writer);
+        try (Restic restic = new Restic(local, directories())) {
+            Restic.Saved saved = restic.backUp(data, "one", "volume=a", TIMEOUT);
+            for (int attempt = 0; attempt < 50 && saved.complete(); attempt++) {
+                saved = restic.backUp(data, "one", "volume=a", TIMEOUT);
+            }
+
+            assertThat(saved.complete()).isFalse();
+            assertThat(restic.dump(saved.snapshot(), "_data/db", 100))
+                    .asString()
+                    .isEqualTo("rows");
+        } finally {
+            done.set(true);
+            writer.get();
         }
     }
 

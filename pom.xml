@@ -20,6 +20,7 @@
     <module>base/linux</module>
     <module>base/certs</module>
     <module>base/http</module>
+    <module>base/yaml</module>
     <module>cluster/raft</module>
     <module>cluster/store</module>
     <module>cluster/control</module>
@@ -39,6 +40,7 @@
     <module>server/node</module>
     <module>server/api</module>
     <module>server/daemon</module>
+    <module>client/compose</module>
     <module>client/dashboard</module>
     <module>client/provision</module>
     <module>client/cli</module>
@@ -241,6 +243,16 @@
       <dependency>
         <groupId>io.skep</groupId>
         <artifactId>dashboard</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>yaml</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>compose</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -48,6 +48,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>compose</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>provision</artifactId>
     </dependency>
     <dependency>

@@ -1,8 +1,8 @@
 package io.skep.provision.inventory;
 
-import io.skep.provision.yaml.YamlException;
-import io.skep.provision.yaml.YamlValue;
-import io.skep.provision.yaml.YamlValue.Mapping;
+import io.skep.yaml.YamlException;
+import io.skep.yaml.YamlValue;
+import io.skep.yaml.YamlValue.Mapping;
 import java.util.ArrayList;
 import java.util.List;
 

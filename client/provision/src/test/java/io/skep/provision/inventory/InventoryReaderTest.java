@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.provision.ssh.SshTarget;
-import io.skep.provision.yaml.YamlException;
-import io.skep.provision.yaml.YamlReader;
+import io.skep.yaml.YamlException;
+import io.skep.yaml.YamlReader;
 import java.math.BigDecimal;
 import java.nio.charset.Charset;
 import java.util.List;

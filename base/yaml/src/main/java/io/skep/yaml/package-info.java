@@ -1,5 +1,5 @@
 /** Reads YAML files into values that know their file and line. */
 @NullMarked
-package io.skep.provision.yaml;
+package io.skep.yaml;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.skep.provision.yaml;
+package io.skep.yaml;
 
 import io.skep.common.EditDistance;
 import java.math.BigDecimal;

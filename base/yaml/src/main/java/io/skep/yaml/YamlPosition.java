@@ -1,4 +1,4 @@
-package io.skep.provision.yaml;
+package io.skep.yaml;
 
 /** A line of a YAML file, counted from 1. */
 public record YamlPosition(String file, int line) {

@@ -1,7 +1,7 @@
-package io.skep.provision.yaml;
+package io.skep.yaml;
 
 import io.skep.certs.TextDecoder;
-import io.skep.provision.yaml.YamlValue.Member;
+import io.skep.yaml.YamlValue.Member;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;

@@ -1,0 +1,5 @@
+/** Deploys Compose files as stacks. */
+@NullMarked
+package io.skep.compose;
+
+import org.jspecify.annotations.NullMarked;

@@ -5,6 +5,7 @@ import io.skep.api.auth.AuditLog;
 import io.skep.api.auth.AuthorizationFilter;
 import io.skep.api.auth.AuthorizedNode;
 import io.skep.api.auth.EventVisibility;
+import io.skep.api.auth.OwnAccessEndpoints;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.EngineInfo;
 import io.skep.api.backend.EngineProvider;
@@ -68,6 +69,7 @@ public final class Routes {
         new RegistryAdminEndpoints(new ClusterProvider(node), node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
         new WhyEndpoints(new ClusterProvider(node), UnaryOperator.identity()).addTo(router);
+        new OwnAccessEndpoints(new ClusterProvider(node), null).addTo(router);
         router.setInterceptor(new RemoteContainers(node, engineProvider));
         return router;
     }
@@ -94,6 +96,7 @@ public final class Routes {
                         state ->
                                 AuthorizedView.of(state, CallerPermissions.of(CallerPermissions.access(state), caller)))
                 .addTo(router);
+        new OwnAccessEndpoints(new ClusterProvider(node), caller).addTo(router);
         router.setInterceptor(new AuthorizationFilter(node, caller, new RemoteContainers(node, engineProvider)));
         return router;
     }

@@ -94,7 +94,9 @@ final class AccessCheck {
         return new Decision(null, null);
     }
 
-    private @Nullable String denialReason(Access access) {
+    /** Returns why the command is denied under these rules, or null. */
+    @Nullable
+    String denialReason(Access access) {
         CallerPermissions permissions = CallerPermissions.of(access, caller);
         if (permissions.isAdministrator()) {
             return null;

@@ -64,6 +64,7 @@ final class RoutePermissions {
                 "GET /containers/{id}/logs",
                 "GET /containers/{id}/stats",
                 "POST /containers/{id}/wait",
+                "GET /skep/access/self",
                 "GET /skep/conditions",
                 "GET /skep/volume-policy",
                 "GET /skep/volumes",

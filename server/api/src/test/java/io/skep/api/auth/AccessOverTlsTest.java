@@ -566,6 +566,26 @@ class AccessOverTlsTest {
         return answer.body();
     }
 
+    private String checkSelf(String person, String command) throws Exception {
+        return request(person, "GET /skep/access/self?check=" + command.replace(' ', '+') + "&", "")
+                .body();
+    }
+
+    @Test
+    void callersCheckTheirOwnPermissions() throws Exception {
+        assertThat(checkSelf("vera", "").strip()).isEqualTo("{\"Name\":\"vera\",\"Role\":\"viewer\"}");
+        assertThat(checkSelf("vera", "service rm shop_web")).contains("\"Allowed\":false", "read-only access");
+        assertThat(checkSelf("otto", "service rm shop_web")).contains("\"operator\"", "\"Allowed\":true");
+        assertThat(checkSelf("otto", "volume ls")).contains("\"Allowed\":false", "requires the admin role");
+        assertThat(checkSelf("otto", "service rm bank_web").replace("bank_web", "bank_none"))
+                .as("a hidden service looks like a missing one")
+                .isEqualTo(checkSelf("otto", "service rm bank_none"));
+        assertThat(checkSelf("otto", "service")).contains("invalid access check");
+
+        change(UpdateAccess.newBuilder().setEnabled(false));
+        assertThat(checkSelf("vera", "service rm shop_web")).contains("\"admin\"", "\"Allowed\":true");
+    }
+
     @Test
     void accessCheckMatchesRealDecisions() throws Exception {
         String yes = "\"Allowed\":true";

@@ -286,7 +286,11 @@ public final class AgentCore {
         }
 
         private static NodeDescription withoutHostState(NodeDescription description) {
-            return description.toBuilder().clearConditions().clearRoutes().build();
+            return description.toBuilder()
+                    .clearConditions()
+                    .clearRoutes()
+                    .clearDevices()
+                    .build();
         }
 
         @Override

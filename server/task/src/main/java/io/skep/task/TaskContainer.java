@@ -3,6 +3,7 @@ package io.skep.task;
 import com.google.protobuf.Duration;
 import io.avaje.json.JsonException;
 import io.avaje.json.mapper.JsonMapper;
+import io.skep.common.CdiNames;
 import io.skep.common.EngineException;
 import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.Config;
@@ -27,6 +28,7 @@ import io.skep.network.kernel.Ipsec;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.GenericResource;
+import io.skep.wire.HostOptions;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.PortConfig;
@@ -162,6 +164,9 @@ record TaskContainer(String name, CreateContainer create) {
                 .addAllDnsOptions(spec.getDnsConfig().getOptionsList())
                 .addAllSecurityOpt(securityOptions(spec.getPrivileges()))
                 .setNetworkMode(networkMode(task));
+        if (spec.hasHostOptions()) {
+            addHostOptions(host, spec.getHostOptions());
+        }
         if (spec.hasInit()) {
             host.setInit(spec.getInit().getValue());
         }
@@ -201,6 +206,33 @@ record TaskContainer(String name, CreateContainer create) {
                     .putAllConfig(task.getLogDriver().getOptionsMap()));
         }
         return host.build();
+    }
+
+    private static void addHostOptions(HostConfig.Builder host, HostOptions options) {
+        host.setPrivileged(options.getPrivileged())
+                .setShmSize(options.getShmSize())
+                .addAllSecurityOpt(options.getSecurityOptList())
+                .addAllGroupAdd(options.getGroupAddList())
+                .setPidMode(options.getPid())
+                .setIpcMode(options.getIpc());
+        Resources.Builder resources = host.getResourcesBuilder();
+        for (HostOptions.Device device : options.getDevicesList()) {
+            if (CdiNames.isValid(device.getName())) {
+                resources.addDeviceRequestsBuilder().setDriver("cdi").addDeviceIds(device.getName());
+            } else {
+                resources
+                        .addDevicesBuilder()
+                        .setPathOnHost(device.getName())
+                        .setPathInContainer(device.getPathInContainer())
+                        .setCgroupPermissions(device.getPermissions());
+            }
+        }
+        if (options.getGpus() != 0) {
+            resources
+                    .addDeviceRequestsBuilder()
+                    .setCount(options.getGpus())
+                    .addCapabilities(StringList.newBuilder().addValues("gpu"));
+        }
     }
 
     private static Resources resources(Task task, ContainerSpec spec) {

@@ -182,7 +182,13 @@ public final class CallerPermissions {
         return administrator || granted(what).anyMatch(pattern -> matches(pattern, name));
     }
 
-    private Stream<String> granted(String what) {
+    /** Returns whether a permission without a name was granted. */
+    boolean hasPermission(String permission) {
+        return administrator
+                || rules.stream().anyMatch(rule -> rule.getAllowedList().contains(permission));
+    }
+
+    Stream<String> granted(String what) {
         return rules.stream()
                 .flatMap(rule -> rule.getAllowedList().stream())
                 .filter(grant -> grant.startsWith(what + ":"))

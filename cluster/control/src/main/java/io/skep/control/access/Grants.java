@@ -6,25 +6,30 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** The values of {@code --allow}: {@code KIND:NAME}, or {@code environment}. */
+/** The values of {@code --allow}: {@code KIND:NAME}, {@code environment} or {@code privileged}. */
 public final class Grants {
-    private static final List<String> KINDS = List.of(
-            "capability",
-            "config",
-            "device",
-            "image",
-            "log-driver",
-            "mount",
-            "name",
-            "network",
-            "port",
-            "secret",
-            "share",
-            "sysctl",
-            "ulimit",
-            "volume",
-            "volume-driver");
+    private static final List<String> KINDS = Stream.concat(
+                    HostOptionPolicy.KINDS.stream(),
+                    Stream.of(
+                            "capability",
+                            "config",
+                            "device",
+                            "image",
+                            "log-driver",
+                            "mount",
+                            "name",
+                            "network",
+                            "port",
+                            "secret",
+                            "share",
+                            "sysctl",
+                            "ulimit",
+                            "volume",
+                            "volume-driver"))
+            .sorted()
+            .toList();
     private static final Pattern PORT = Pattern.compile("[1-9][0-9]{0,4}");
     private static final int PORT_MAX = 65_535;
     private static final Pattern REPOSITORY = Pattern.compile("[a-z0-9*][a-z0-9._/*-]*|sha256:[0-9a-f*]+");
@@ -42,7 +47,7 @@ public final class Grants {
      * @throws IllegalArgumentException when it could never have an effect; the message says what is expected
      */
     public static String validated(String grant) {
-        if (grant.equals(CallerPermissions.ENVIRONMENT)) {
+        if (grant.equals(CallerPermissions.ENVIRONMENT) || grant.equals(HostOptionPolicy.PRIVILEGED)) {
             return grant;
         }
         int colon = grant.indexOf(':');
@@ -50,8 +55,11 @@ public final class Grants {
         String name = grant.substring(colon + 1);
         require(
                 KINDS.contains(kind) && !name.isEmpty(),
-                "expected " + CallerPermissions.ENVIRONMENT + ", or KIND:NAME where KIND is one of "
-                        + String.join(", ", KINDS));
+                "expected " + CallerPermissions.ENVIRONMENT + ", " + HostOptionPolicy.PRIVILEGED
+                        + ", or KIND:NAME where KIND is one of " + String.join(", ", KINDS));
+        if (HostOptionPolicy.KINDS.contains(kind)) {
+            return kind + ":" + HostOptionPolicy.validated(kind, name);
+        }
         switch (kind) {
             case "capability" -> {
                 name = Capabilities.canonical(name);

@@ -3,6 +3,7 @@ package io.skep.control.access;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.skep.common.Capabilities;
+import io.skep.control.command.HostOptionResolver;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -79,7 +80,8 @@ final class ServicePolicy {
             "capability_drop",
             "sysctls",
             "ulimits",
-            "oom_score_adj");
+            "oom_score_adj",
+            "host_options");
     private static final Set<String> PRIVILEGE_FIELDS =
             Set.of("credential_spec", "selinux_context", "seccomp", "apparmor", "no_new_privileges");
     private static final Map<String, String> FIELD_DESCRIPTIONS = Map.of(
@@ -141,6 +143,7 @@ final class ServicePolicy {
                 names.denial(spec.getAnnotations().getLabelsMap()),
                 names.denial(container.getLabelsMap()),
                 denial(spec.getTask(), spec.getAnnotations()),
+                HostOptionPolicy.denial(rights, HostOptionResolver.requested(spec, current)),
                 images.denial(container.getImage(), hadImages),
                 each(container.getUlimitsList(), limit -> UlimitPolicy.denial(rights, limit, had.getUlimitsList())),
                 each(spec.getNetworksList(), this::network),
@@ -177,6 +180,7 @@ final class ServicePolicy {
                 each(container.getCapabilityAddList(), this::capability),
                 each(container.getSysctlsMap().keySet().stream().sorted().toList(), this::sysctl),
                 privileges(container.getPrivileges()),
+                HostOptionPolicy.denial(rights, container.getHostOptions()),
                 container.getOomScoreAdj() < 0
                         ? "it sets a negative --oom-score-adj, which requires the admin role; use 0 or higher"
                         : null,

@@ -13,8 +13,10 @@ import io.skep.store.Transaction;
 import io.skep.wire.CAConfig;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
+import io.skep.wire.HostOptions;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
+import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateRegistry;
@@ -44,6 +46,9 @@ public final class FeatureGate {
             "port",
             "secret",
             "volume");
+
+    private static final Set<String> HOST_OPTION_GRANTS =
+            Set.of("gpus", "group-add", "host-device", "ipc", "pid", "privileged", "security-opt", "shm-size");
 
     private record Feature(String name, int level) {}
 
@@ -126,8 +131,11 @@ public final class FeatureGate {
                         : new Feature("a backup repository", FeatureLevel.VOLUMES);
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
-            case CREATE_SERVICE -> of(command.getCreateService().getSpec());
-            case UPDATE_SERVICE -> of(command.getUpdateService().getSpec());
+            case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null);
+            case UPDATE_SERVICE ->
+                of(
+                        command.getUpdateService().getSpec(),
+                        state.services().get(command.getUpdateService().getServiceId()));
             case REMOVE_SERVICE,
                     REPORT_VOLUME,
                     UPDATE_NODE,
@@ -157,6 +165,12 @@ public final class FeatureGate {
     private static @Nullable Feature of(UpdateAccess change) {
         for (String allowed : change.getGrant().getAllowedList()) {
             String kind = allowed.split(":", 2)[0];
+            if (HOST_OPTION_GRANTS.contains(kind)) {
+                return new Feature("--allow " + kind, FeatureLevel.VOLUMES);
+            }
+        }
+        for (String allowed : change.getGrant().getAllowedList()) {
+            String kind = allowed.split(":", 2)[0];
             if (!FIRST_GRANTS.contains(kind)) {
                 return new Feature("--allow " + kind, FeatureLevel.REPORTED);
             }
@@ -172,7 +186,13 @@ public final class FeatureGate {
                 : null;
     }
 
-    private static @Nullable Feature of(ServiceSpec spec) {
+    private static @Nullable Feature of(ServiceSpec spec, @Nullable Service current) {
+        HostOptions options = HostOptionResolver.requested(spec, current);
+        for (HostOptionLabel label : HostOptionLabel.values()) {
+            if (label.isSetIn(options)) {
+                return new Feature("the label " + label.key(), FeatureLevel.VOLUMES);
+            }
+        }
         return spec.getTask().getContainer().getMountsList().stream().anyMatch(NamedMount::asksForRecord)
                 ? new Feature("the volume label " + NamedMount.LABEL, FeatureLevel.VOLUMES)
                 : null;

@@ -157,7 +157,9 @@ final class ServiceCommands {
         ServiceValidation.check(spec);
         VolumeLabels.check(spec);
         BackupLabels.check(spec);
-        ServiceSpec resolved = withNetworkIds(state, spec);
+        Service current = state.services().get(serviceId);
+        LabelSpelling.check(spec, current);
+        ServiceSpec resolved = withNetworkIds(state, HostOptionResolver.resolved(spec, current));
         checkPorts(state, serviceId, resolved.getEndpoint());
         if (Lookups.hasIngressPorts(resolved.getEndpoint()) && Lookups.ingress(state) == null) {
             throw new CommandException(

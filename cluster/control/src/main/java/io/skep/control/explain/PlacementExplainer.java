@@ -95,6 +95,8 @@ final class PlacementExplainer {
                 TaskFeature missing = filters.requirement().missingFeature(node);
                 yield missing == null ? "" : "engine version too old: " + missing.requirement();
             }
+            case HOST_OPTIONS -> DeviceExplainer.unsupported(node);
+            case DEVICE -> DeviceExplainer.missing(filters.requirement().hostOptions(), node);
             case HOST_PORT -> portConflicts(node, filters.hostPorts());
             case MAX_REPLICAS ->
                 "max replicas per node reached (" + ofService + (ofService == 1 ? " task)" : " tasks)");
@@ -222,6 +224,8 @@ final class PlacementExplainer {
                                                 .toList()),
                         ""));
             case FEATURE -> List.of(new Hint("upgrade a node, or remove the option from the service", ""));
+            case HOST_OPTIONS -> List.of(DeviceExplainer.unsupportedHint());
+            case DEVICE -> DeviceExplainer.hints(filters.requirement().hostOptions(), rejected, visible);
             case HOST_PORT ->
                 List.of(new Hint("publish a different port, or publish through the routing mesh (mode=ingress)", ""));
             case MAX_REPLICAS ->

@@ -2,6 +2,7 @@ package io.skep.control.scheduler;
 
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
+import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -29,7 +30,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evicts tasks from nodes that no longer satisfy their constraints or resource reservations.
+ * Evicts tasks from nodes that no longer satisfy their constraints or resource reservations, or lost their devices.
  *
  * <p>A task is checked against its own constraints, not its service's current ones: replacing outdated tasks is the job
  * of the updater, which respects parallelism and paused updates. If reservations exceed a node's resources, the newest
@@ -80,7 +81,7 @@ public final class ConstraintEnforcer implements Loop {
                 Placement placement = task.getSpec().getPlacement();
                 boolean fits = placement.getConstraintsCount() == 0
                         || Constraints.match(parsed.computeIfAbsent(placement, Constraints::of), node);
-                (fits ? fitting : others).add(task);
+                (fits && HostOptionSupport.fits(task.getSpec(), node) ? fitting : others).add(task);
             }
         }
         if (!allFit(node, fitting)) {
@@ -96,7 +97,7 @@ public final class ConstraintEnforcer implements Loop {
             }
         }
         others.sort(OLDEST_FIRST);
-        others.forEach(task -> reject(transaction, now, task));
+        others.forEach(task -> reject(transaction, now, task, node));
     }
 
     /** Returns whether it is plain that nobody has to go: nearly always, so that the tasks need no order. */
@@ -124,7 +125,12 @@ public final class ConstraintEnforcer implements Loop {
         return !reservesAnything || load.hasResources(reserved);
     }
 
-    private static void reject(Transaction transaction, Instant now, Task task) {
+    private static void reject(Transaction transaction, Instant now, Task task, Node node) {
+        List<String> lost =
+                HostOptionSupport.missingDevices(task.getSpec().getContainer().getHostOptions(), node);
+        String error = lost.isEmpty()
+                ? "assigned node no longer meets constraints"
+                : "assigned node no longer has the device " + lost.getFirst();
         transaction.put(
                 Kind.TASK,
                 task.toBuilder()
@@ -132,7 +138,7 @@ public final class ConstraintEnforcer implements Loop {
                                 .setState(TaskState.REJECTED)
                                 .setTimestamp(ProtoTimes.timestamp(now))
                                 .setMessage("task rejected by constraint enforcer")
-                                .setErr("assigned node no longer meets constraints"))
+                                .setErr(error))
                         .build());
     }
 

@@ -8,6 +8,8 @@ public enum NodeFilter {
     CONSTRAINT("scheduling constraints not satisfied on"),
     PLATFORM("unsupported platform on"),
     FEATURE("engine version too old on"),
+    HOST_OPTIONS("container options not supported on"),
+    DEVICE("missing device on"),
     HOST_PORT("host-mode port already in use on"),
     MAX_REPLICAS("max replicas per node limit exceed"),
     VOLUMES("cannot fulfill requested CSI volume mounts on");

@@ -1,6 +1,7 @@
 package io.skep.control.scheduler;
 
 import io.skep.control.model.Constraints;
+import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.PlatformMatcher;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
@@ -95,6 +96,11 @@ public record NodeFilters(
                 PlatformMatcher.match(
                         requirement.platforms(), node.getDescription().getPlatform());
             case FEATURE -> requirement.missingFeature(node) == null;
+            case HOST_OPTIONS -> HostOptionSupport.understands(requirement.hostOptions(), node);
+            // A node that does not understand the options reports no devices, whatever it has.
+            case DEVICE ->
+                HostOptionSupport.hasDevices(requirement.hostOptions(), node)
+                        || !HostOptionSupport.understands(requirement.hostOptions(), node);
             case HOST_PORT -> load.hasPortsFree(hostPorts);
             case MAX_REPLICAS -> maxReplicas == 0 || ofService < maxReplicas;
             case VOLUMES -> !clusterVolumes;

@@ -2,8 +2,10 @@ package io.skep.control.scheduler;
 
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
+import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.PlatformMatcher;
 import io.skep.wire.GenericResource;
+import io.skep.wire.HostOptions;
 import io.skep.wire.Mount;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param reserves whether the task reserves CPU or memory
  * @param levels the labels to spread tasks over, outermost first
  * @param features the spec fields that older nodes would ignore
+ * @param hostOptions the devices and other options that only Skep nodes provide
  */
 public record NodeRequirement(
         List<Constraint> constraints,
@@ -35,7 +38,8 @@ public record NodeRequirement(
         List<String> generics,
         boolean reserves,
         List<String> levels,
-        List<TaskFeature> features) {
+        List<TaskFeature> features,
+        HostOptions hostOptions) {
     /** An engine plugin. */
     public record Plugin(String type, String name) {}
 
@@ -51,7 +55,8 @@ public record NodeRequirement(
                 generics(reserved),
                 reserved.getNanoCpus() > 0 || reserved.getMemoryBytes() > 0,
                 levels(placement),
-                TaskFeature.usedBy(task.getSpec()));
+                TaskFeature.usedBy(task.getSpec()),
+                task.getSpec().getContainer().getHostOptions());
     }
 
     private static List<Plugin> plugins(Task task) {
@@ -109,6 +114,8 @@ public record NodeRequirement(
                 && ownsGenerics(node)
                 && missingPlugin(node) == null
                 && missingFeature(node) == null
+                && HostOptionSupport.understands(hostOptions, node)
+                && HostOptionSupport.hasDevices(hostOptions, node)
                 && Constraints.match(constraints, node)
                 && PlatformMatcher.match(platforms, node.getDescription().getPlatform());
     }

@@ -10,6 +10,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.VolumeSurveyor;
+import io.skep.control.command.HostOptionResolver;
 import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -25,6 +26,7 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.Version;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -169,7 +171,12 @@ public final class ServiceEndpoints {
     private List<String> warnings(String serviceId) {
         ClusterState state = clusterProvider.cluster().localState();
         Service service = state.services().get(serviceId);
-        return service == null ? List.of() : VolumeWarnings.of(state, service);
+        if (service == null) {
+            return List.of();
+        }
+        List<String> warnings = new ArrayList<>(VolumeWarnings.of(state, service));
+        warnings.addAll(HostOptionResolver.warnings(service.getSpec()));
+        return warnings;
     }
 
     private Reply remove(Call call) {

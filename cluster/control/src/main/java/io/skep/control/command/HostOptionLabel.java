@@ -1,0 +1,198 @@
+package io.skep.control.command;
+
+import io.skep.common.ByteSizes;
+import io.skep.common.CdiNames;
+import io.skep.wire.HostOptions;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A service label that sets one field of {@link HostOptions}, and the syntax of its value. */
+public enum HostOptionLabel {
+    DEVICES("devices", HostOptions.DEVICES_FIELD_NUMBER),
+    GPUS("gpus", HostOptions.GPUS_FIELD_NUMBER),
+    PRIVILEGED("privileged", HostOptions.PRIVILEGED_FIELD_NUMBER),
+    SHM_SIZE("shm-size", HostOptions.SHM_SIZE_FIELD_NUMBER),
+    SECURITY_OPT("security-opt", HostOptions.SECURITY_OPT_FIELD_NUMBER),
+    GROUP_ADD("group-add", HostOptions.GROUP_ADD_FIELD_NUMBER),
+    PID("pid", HostOptions.PID_FIELD_NUMBER),
+    IPC("ipc", HostOptions.IPC_FIELD_NUMBER);
+
+    /** The GPU count that stands for all of a node's GPUs. */
+    public static final int ALL_GPUS = -1;
+
+    private static final int ENTRIES_MAX = 64;
+    private static final int ENTRY_LENGTH_MAX = 512;
+
+    /** The names that udev creates contain colons, so only one before a slash or the permissions separates. */
+    private static final Pattern DEVICE = Pattern.compile("(/.*?)(?::(/.*?))?(?::([rwm]{1,3}))?");
+
+    private static final Pattern GROUP = Pattern.compile("[0-9]{1,9}|[A-Za-z_][\\w.@$-]*");
+    private static final Pattern PROFILE = Pattern.compile("[\\w./-]+");
+    private static final Pattern GPU_COUNT = Pattern.compile("-1|[0-9]{1,4}");
+
+    private final String key;
+    private final int fieldNumber;
+
+    HostOptionLabel(String name, int fieldNumber) {
+        this.key = "io.skep." + name;
+        this.fieldNumber = fieldNumber;
+    }
+
+    public String key() {
+        return key;
+    }
+
+    boolean isSetIn(HostOptions options) {
+        return options.getAllFields().containsKey(HostOptions.getDescriptor().findFieldByNumber(fieldNumber));
+    }
+
+    /**
+     * Returns options with only this label's field. An empty value, as from an unset variable, sets nothing.
+     *
+     * @throws IllegalArgumentException with the expected syntax
+     */
+    public HostOptions parse(String text) {
+        String value = text.strip();
+        String word = value.toLowerCase(Locale.ROOT);
+        HostOptions.Builder options = HostOptions.newBuilder();
+        if (value.isEmpty()) {
+            return options.build();
+        }
+        switch (this) {
+            case DEVICES -> options.addAllDevices(devices(value));
+            case GPUS -> {
+                require(word.equals("all") || GPU_COUNT.matcher(word).matches(), "expected all or a number of GPUs");
+                options.setGpus(word.equals("all") ? ALL_GPUS : Integer.parseInt(word));
+            }
+            case PRIVILEGED -> {
+                require(word.equals("true") || word.equals("false"), "expected true or false");
+                options.setPrivileged(word.equals("true"));
+            }
+            case SHM_SIZE -> options.setShmSize(size(value));
+            case SECURITY_OPT -> entries(value).forEach(entry -> options.addSecurityOpt(securityOption(entry)));
+            case GROUP_ADD -> {
+                for (String group : entries(value)) {
+                    require(GROUP.matcher(group).matches(), "expected group names or IDs, separated by commas");
+                    options.addGroupAdd(group);
+                }
+            }
+            case PID -> {
+                require(word.equals("host"), "expected host; a task cannot join another container's PID namespace");
+                options.setPid(word);
+            }
+            case IPC -> {
+                require(
+                        Set.of("host", "private", "shareable", "none").contains(word),
+                        "expected host, private, shareable or none; a task cannot join another container's IPC"
+                                + " namespace");
+                options.setIpc(word);
+            }
+        }
+        return options.build();
+    }
+
+    private static List<String> entries(String value) {
+        List<String> entries = new ArrayList<>();
+        for (String part : value.split(",", -1)) {
+            String entry = part.strip();
+            require(entry.length() <= ENTRY_LENGTH_MAX, "an entry exceeds " + ENTRY_LENGTH_MAX + " characters");
+            if (!entry.isEmpty() && !entries.contains(entry)) {
+                entries.add(entry);
+            }
+            require(entries.size() <= ENTRIES_MAX, "the list exceeds " + ENTRIES_MAX + " entries");
+        }
+        return entries;
+    }
+
+    private static long size(String value) {
+        try {
+            return ByteSizes.parse(value);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("expected a size such as 256m or 1g", e);
+        }
+    }
+
+    private static List<HostOptions.Device> devices(String value) {
+        List<HostOptions.Device> devices = new ArrayList<>();
+        Set<String> targets = new HashSet<>();
+        for (String entry : entries(value)) {
+            HostOptions.Device device = device(entry);
+            String target = device.getPathInContainer();
+            require(target.isEmpty() || targets.add(target), "two devices have the container path " + target);
+            devices.add(device);
+        }
+        return devices;
+    }
+
+    private static HostOptions.Device device(String entry) {
+        if (CdiNames.isValid(entry)) {
+            return HostOptions.Device.newBuilder().setName(entry).build();
+        }
+        Matcher parts = DEVICE.matcher(entry);
+        require(
+                parts.matches(),
+                "expected /dev/PATH[:CONTAINER_PATH][:PERMISSIONS] or a CDI name such as vendor.com/class=name,"
+                        + " separated by commas");
+        String host = path(parts.group(1));
+        require((host + "/").startsWith("/dev/"), host + " is not under /dev; use a bind mount for other files");
+        String target = parts.group(2) == null ? host : path(parts.group(2));
+        // A colon that is left is part of a udev name, or starts a mistyped suffix such as ":ro".
+        for (String path : List.of(host, target)) {
+            require(
+                    !path.matches(".*:[a-z]*") && !path.matches("[^:]*/[a-zA-Z]+[0-9]*:[a-z]+/.*"),
+                    "expected an absolute container path, and permissions that combine r, w and m, in " + entry);
+        }
+        return HostOptions.Device.newBuilder()
+                .setName(host)
+                .setPathInContainer(target)
+                .setPermissions(parts.group(3) == null ? "rwm" : parts.group(3))
+                .build();
+    }
+
+    /** Returns a path in the one spelling that nodes report and grants name. */
+    private static String path(String text) {
+        List<String> names = new ArrayList<>();
+        for (String name : text.split("/", -1)) {
+            require(
+                    !name.equals("..")
+                            && !name.contains("{{")
+                            && name.chars().noneMatch(c -> c == '*' || Character.isISOControl(c)),
+                    "expected a literal path without .., wildcards or templates");
+            if (!name.isEmpty() && !name.equals(".")) {
+                names.add(name);
+            }
+        }
+        require(!names.isEmpty(), "expected the path of a device, not /");
+        return "/" + String.join("/", names);
+    }
+
+    private static String securityOption(String entry) {
+        String[] parts = entry.split("[=:]", 2);
+        String name = parts[0].toLowerCase(Locale.ROOT);
+        String value = parts.length > 1 ? parts[1] : name.equals("no-new-privileges") ? "true" : "";
+        boolean valid = switch (name) {
+            case "no-new-privileges" -> value.equals("true") || value.equals("false");
+            case "seccomp" -> value.equals("unconfined") || value.equals("builtin");
+            case "apparmor" -> PROFILE.matcher(value).matches();
+            case "label" -> value.equals("disable");
+            case "systempaths" -> value.equals("unconfined");
+            default -> false;
+        };
+        require(
+                valid,
+                "expected no-new-privileges[=false], seccomp=unconfined, seccomp=builtin, apparmor=PROFILE,"
+                        + " label=disable or systempaths=unconfined, separated by commas");
+        return name + "=" + value;
+    }
+
+    private static void require(boolean valid, String expected) {
+        if (!valid) {
+            throw new IllegalArgumentException(expected);
+        }
+    }
+}

@@ -1,11 +1,10 @@
 package io.skep.node;
 
-import io.avaje.json.JsonException;
-import io.avaje.json.JsonReader;
 import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.swarm.NodeCredentialStore;
+import io.skep.common.JsonView;
 import io.skep.linux.AtomicFiles;
 import io.skep.wire.Peer;
 import java.io.IOException;
@@ -13,8 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -105,31 +104,13 @@ final class SwarmDirectory {
 
     /** Returns the managers known when the node last ran. */
     List<Peer> managers() throws IOException {
-        List<Peer> peers = new ArrayList<>();
-        Optional<byte[]> text = read("state.json");
-        if (text.isEmpty()) {
-            return peers;
-        }
-        try (JsonReader reader = JSON.reader(text.get())) {
-            reader.beginArray();
-            while (reader.hasNextElement()) {
-                Peer.Builder peer = Peer.newBuilder();
-                reader.beginObject();
-                while (reader.hasNextField()) {
-                    switch (reader.nextField()) {
-                        case "node_id" -> peer.setNodeId(reader.readString());
-                        case "addr" -> peer.setAddr(reader.readString());
-                        default -> reader.skipValue();
-                    }
-                }
-                reader.endObject();
-                peers.add(peer.build());
-            }
-            reader.endArray();
-            return peers;
-        } catch (JsonException e) {
-            throw new IOException(folder.resolve("state.json") + " is corrupt: " + e.getMessage(), e);
-        }
+        return readJson("state.json", List.class).stream()
+                .flatMap(peers -> peers.list().stream())
+                .map(peer -> Peer.newBuilder()
+                        .setNodeId(peer.text("node_id"))
+                        .setAddr(peer.text("addr"))
+                        .build())
+                .toList();
     }
 
     void saveManagers(List<Peer> peers) throws IOException {
@@ -160,37 +141,15 @@ final class SwarmDirectory {
 
     /** Returns how the node was set up, empty when it never was. */
     Optional<Setup> setup() throws IOException {
-        Optional<byte[]> text = read("skep-state.json");
-        if (text.isEmpty()) {
-            return Optional.empty();
-        }
-        String listen = "";
-        String advertise = "";
-        String dataPath = "";
-        String advertiseInterface = "";
-        String dataPathInterface = "";
-        boolean local = false;
-        boolean joined = false;
-        try (JsonReader reader = JSON.reader(text.get())) {
-            reader.beginObject();
-            while (reader.hasNextField()) {
-                switch (reader.nextField()) {
-                    case "listen_address" -> listen = reader.readString();
-                    case "advertise_address" -> advertise = reader.readString();
-                    case "advertise_is_local" -> local = reader.readBoolean();
-                    case "data_path_address" -> dataPath = reader.readString();
-                    case "manager_joined" -> joined = reader.readBoolean();
-                    case "advertise_interface" -> advertiseInterface = reader.readString();
-                    case "data_path_interface" -> dataPathInterface = reader.readString();
-                    default -> reader.skipValue();
-                }
-            }
-            reader.endObject();
-            return Optional.of(
-                    new Setup(listen, advertise, local, dataPath, joined, advertiseInterface, dataPathInterface));
-        } catch (JsonException e) {
-            throw new IOException(folder.resolve("skep-state.json") + " is corrupt: " + e.getMessage(), e);
-        }
+        return readJson("skep-state.json", Map.class)
+                .map(setup -> new Setup(
+                        setup.text("listen_address"),
+                        setup.text("advertise_address"),
+                        setup.flag("advertise_is_local"),
+                        setup.text("data_path_address"),
+                        setup.flag("manager_joined"),
+                        setup.text("advertise_interface"),
+                        setup.text("data_path_interface")));
     }
 
     void saveSetup(Setup setup) throws IOException {
@@ -222,6 +181,22 @@ final class SwarmDirectory {
     /** Removes everything. */
     void delete() throws IOException {
         AtomicFiles.deleteTree(folder);
+    }
+
+    private Optional<JsonView> readJson(String name, Class<?> type) throws IOException {
+        Optional<byte[]> text = read(name);
+        if (text.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            JsonView json = JsonView.read(text.get());
+            if (!type.isInstance(json.value())) {
+                throw new IOException("expected a JSON " + (type == List.class ? "array" : "object"));
+            }
+            return Optional.of(json);
+        } catch (IOException e) {
+            throw new IOException(folder.resolve(name) + " is corrupt: " + e.getMessage(), e);
+        }
     }
 
     private Optional<byte[]> read(String name) throws IOException {

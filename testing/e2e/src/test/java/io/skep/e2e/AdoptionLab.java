@@ -2,9 +2,7 @@ package io.skep.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,12 +12,16 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A real Docker swarm with one worker, for {@code skep cluster adopt}. The service {@code web} runs on the worker and
- * gets requests all the time, {@code each} runs on every node, and {@code db} has a volume on the last manager and no
- * constraint that keeps it there.
+ * A real Docker swarm with two workers, for {@code skep cluster adopt}. The service {@code front} on one worker passes
+ * requests to {@code web} on the other, {@code each} runs on every node, and {@code db} has a volume on the last
+ * manager and no constraint that keeps it there. Only Skep's load balancer is relied on, because Docker's needs IPVS.
  */
 final class AdoptionLab implements AutoCloseable {
     private static final Duration SETTLED = Duration.ofMinutes(3);
+
+    /** Less than the minute after which Docker Engines look for a manager's gossip themselves. */
+    private static final Duration OVERLAY_RETURNS = Duration.ofSeconds(20);
+
     private static final String DESCRIBE = """
             docker node inspect $(docker node ls -q) --format \
               '{{.ID}} {{.Spec.Role}} {{.Spec.Availability}} {{.Spec.Labels}} {{.Description.Engine.Labels.rack}}' | sort
@@ -32,7 +34,7 @@ final class AdoptionLab implements AutoCloseable {
 
     final DebianLab lab;
     final List<DebianHost> managers;
-    final DebianHost worker;
+    final List<DebianHost> workers;
 
     private final CompletableFuture<Path> packages =
             CompletableFuture.supplyAsync(DebianLab::packages, Thread::startVirtualThread);
@@ -44,13 +46,13 @@ final class AdoptionLab implements AutoCloseable {
     AdoptionLab(String prefix, String net, int managerCount) throws IOException {
         lab = new DebianLab(prefix, net);
         try {
-            hosts = lab.addWithDocker(IntStream.rangeClosed(1, managerCount + 1).toArray());
+            hosts = lab.addWithDocker(IntStream.rangeClosed(1, managerCount + 2).toArray());
         } catch (RuntimeException e) {
             lab.close();
             throw e;
         }
         managers = hosts.subList(0, managerCount);
-        worker = hosts.getLast();
+        workers = hosts.subList(managerCount, hosts.size());
     }
 
     DebianHost first() {
@@ -87,7 +89,7 @@ final class AdoptionLab implements AutoCloseable {
             Files.writeString(lab.laptop().resolve("key"), docker("swarm unlock-key -q") + "\r\n");
         }
         for (DebianHost host : hosts.subList(1, hosts.size())) {
-            String token = docker("swarm join-token -q " + (host == worker ? "worker" : "manager"));
+            String token = docker("swarm join-token -q " + (workers.contains(host) ? "worker" : "manager"));
             host.shell("docker swarm join --token " + token + " " + first().address())
                     .expect();
         }
@@ -98,14 +100,21 @@ final class AdoptionLab implements AutoCloseable {
                 docker node update --label-add disk=ssd %1$s
                 create() { docker service create -d --no-resolve-image --network shop --hostname '{{.Node.Hostname}}' "$@"; }
                 serve='hostname >/tmp/name; httpd -f -p 80 -h /tmp & trap "exit 0" TERM; wait'
-                create --name web -p 8080:80 --constraint node.hostname==%2$s bb:1 sh -c "$serve"
+                create --name web --constraint node.hostname==%2$s bb:1 sh -c "$serve"
+                create --name front -p mode=host,published=8080,target=80 --constraint node.hostname==%3$s \
+                  bb:1 nc -ll -p 80 -e nc tasks.web 80
                 create --name each -p 8081:80 --mode global --restart-delay 1s bb:1 sh -c "$serve"
                 create --name db --constraint node.labels.disk==ssd --restart-delay 1s --secret password --config colour \
                   --mount type=volume,source=data,target=/data,volume-label=kept=yes bb:1 sh -c "$serve"
-                """.formatted(managers.getLast().name(), worker.name())).expect();
+                """.formatted(
+                                managers.getLast().name(),
+                                workers.getFirst().name(),
+                                workers.getLast().name()))
+                .expect();
         awaitServices();
         docker("service update -d --constraint-rm node.labels.disk==ssd db");
-        worker.shell("docker run -d --name alone --network shop bb:1 sleep 9999")
+        workers.getFirst()
+                .shell("docker run -d --name alone --network shop bb:1 sleep 9999")
                 .expect();
         inDatabase("echo before >/data/rows; chown 12:34 /data/rows; chmod 640 /data/rows; ln /data/rows /data/link");
         description = first().shell(DESCRIBE).expect();
@@ -124,9 +133,10 @@ final class AdoptionLab implements AutoCloseable {
                 .expect();
     }
 
-    /** Starts the requests to {@code web}, through the worker's routing mesh. */
+    /** Starts the requests to {@code front}, each of which needs DNS and the overlay network between the workers. */
     HttpLoad startTraffic() {
-        return new HttpLoad(List.of(worker.machine()));
+        HttpLoad.awaitServers(workers.getLast().machine(), 1);
+        return new HttpLoad(List.of(workers.getLast().machine()));
     }
 
     private String command(String options) {
@@ -145,37 +155,12 @@ final class AdoptionLab implements AutoCloseable {
     }
 
     private String adoptUntil(String text, String options, int status) {
-        ProcessBuilder builder = new ProcessBuilder("bash", "-c", command(options) + " </dev/null")
-                .directory(lab.laptop().toFile())
-                .redirectErrorStream(true);
-        builder.environment().putAll(lab.environment());
-        StringBuilder output = new StringBuilder();
-        long start = System.nanoTime();
-        System.out.println("$ skep cluster adopt " + options);
-        try {
-            Process process = builder.start();
-            try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
-                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                    System.out.printf("%6.1f s  %s%n", (System.nanoTime() - start) / 1e9, line);
-                    output.append(line).append('\n');
-                    if (!text.isEmpty() && line.contains(text)) {
-                        List<ProcessHandle> children = process.descendants().toList();
-                        process.destroyForcibly();
-                        children.forEach(ProcessHandle::destroyForcibly);
-                        break;
-                    }
-                }
-            }
-            assertThat(process.onExit().join().exitValue())
-                    .as(() -> output + diagnostics())
-                    .isEqualTo(status);
-        } catch (IOException e) {
-            throw new AssertionError(e);
-        }
-        return output.toString();
+        Shell.Result result = lab.follow(command(options), line -> !text.isEmpty() && line.contains(text));
+        assertThat(result.status()).as(() -> result.out() + diagnostics()).isEqualTo(status);
+        return result.out();
     }
 
-    /** Requires the swarm as it was created, with this engine on every manager and no restart on the worker. */
+    /** Requires the swarm as it was created, with this engine on every manager and no restart on the workers. */
     void assertWhole(boolean skep) {
         awaitServices();
         assertThat(first().shell(DESCRIBE).expect()).isEqualTo(description);
@@ -192,20 +177,34 @@ final class AdoptionLab implements AutoCloseable {
         assertThat(inDatabase(
                         "head -n 1 /data/link; stat -c \"%u:%g %a %h\" /data/rows; cat /run/secrets/password /colour"))
                 .isEqualTo("before\n12:34 640 2\nhunter2blue");
+        long start = System.nanoTime();
+        List<String> names = hosts.stream().map(DebianHost::name).toList();
         Await.untilEquals(
-                "db reaches web over the overlay",
-                SETTLED,
-                worker.name(),
-                () -> inDatabase("timeout 2 wget -qO- http://web/name || true"));
-        for (DebianHost host : hosts) {
+                "db reaches every node over the overlay",
+                skep ? OVERLAY_RETURNS : SETTLED,
+                names,
+                () -> inDatabase("for ip in $(nslookup -type=a tasks.each | grep -o \"10\\.9\\.0\\.[0-9]*\"); do"
+                                + " timeout 2 wget -qO- http://$ip/name || true; done | sort")
+                        .lines()
+                        .toList());
+        System.out.printf("the overlay network was whole after %.1f s%n", (System.nanoTime() - start) / 1e9);
+        List<DebianHost> balancers = Files.exists(Path.of("/proc/net/ip_vs")) ? hosts : skep ? managers : List.of();
+        if (balancers.contains(managers.getLast())) {
+            Await.untilEquals(
+                    "db reaches web at its virtual IP",
+                    SETTLED,
+                    workers.getFirst().name(),
+                    () -> inDatabase("timeout 2 wget -qO- http://web/name || true"));
+        }
+        for (DebianHost host : balancers) {
             Await.untilEquals(
                     "the mesh of " + host.name() + " reaches every node",
                     SETTLED,
-                    hosts.stream().map(DebianHost::name).toList(),
+                    names,
                     () -> Shell.run(
                                     "bash",
                                     "-c",
-                                    "for i in {1..16}; do curl -sm 2 --noproxy '*' $0:8081/name; done | sort -u",
+                                    "for i in {1..24}; do curl -sm 2 --noproxy '*' $0:8081/name; done | sort -u",
                                     host.address())
                             .lines());
         }
@@ -218,14 +217,16 @@ final class AdoptionLab implements AutoCloseable {
                 SETTLED,
                 () -> first().shell("docker service ls --format '{{.Name}} {{.Replicas}}'")
                         .lines()
-                        .containsAll(List.of("db 1/1", "each " + all, "web 1/1")),
+                        .containsAll(List.of("db 1/1", "each " + all, "front 1/1", "web 1/1")),
                 this::diagnostics);
     }
 
     private String workerContainers() {
-        return worker.shell("docker inspect --format '{{.Id}} {{.State.Pid}} {{.State.StartedAt}}'"
-                        + " $(docker ps -q -f name=web -f name=each -f name=alone) | sort")
-                .expect();
+        return workers.stream()
+                .map(worker -> worker.shell("docker inspect --format '{{.Id}} {{.State.Pid}} {{.State.StartedAt}}'"
+                                + " $(docker ps -q -f name=web -f name=front -f name=each -f name=alone) | sort")
+                        .expect())
+                .collect(Collectors.joining("\n"));
     }
 
     private String diagnostics() {

@@ -69,7 +69,7 @@ final class ClusterApplyTest {
 
     @Test
     @Order(1)
-    void buildsAClusterFromNothingAfterAnInterruptedRun() throws IOException {
+    void buildsAClusterFromNothingAfterAnInterruptedRun() {
         laptop.run(
                 0,
                 "skep cluster init %s %s %s pi@%s %s".formatted(name(1), name(2), name(3), host(4).address(), name(5)));
@@ -150,9 +150,10 @@ final class ClusterApplyTest {
     @Test
     @Order(4)
     void resetAsksFirstAndKeepsVolumes() {
-        host(1).shell("docker volume create kept && echo row >$(docker volume inspect -f '{{.Mountpoint}}' kept)/data"
-                        .replace("docker ", lab.network().cli() + " "))
+        host(1).dockerAsRoot("volume", "create", "kept").expect();
+        String volume = host(1).dockerAsRoot("volume", "inspect", "-f", "{{.Mountpoint}}", "kept")
                 .expect();
+        host(1).shell("echo row >" + volume + "/data").expect();
         assertThat(laptop.run(1, "echo yes | skep cluster reset")).contains("nothing was changed");
         assertThat(laptop.nodes()).hasSize(4);
 

@@ -72,6 +72,13 @@ final class ClusterFaultsTest {
         return hosts.stream().map(host -> host.shell(lines).expect()).toList();
     }
 
+    private static List<String> containers(List<DebianHost> hosts) {
+        return hosts.stream()
+                .map(host -> host.dockerAsRoot("ps", "-q", "--no-trunc", "--filter", "name=web")
+                        .expect())
+                .toList();
+    }
+
     private static String request(DebianHost host) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(host.address(), 8080), 5000);
@@ -111,9 +118,8 @@ final class ClusterFaultsTest {
                     Duration.ofMinutes(1),
                     () -> hosts.stream().allMatch(host -> request(host).isEmpty()),
                     () -> "");
-            String containers = lab.network().cli() + " ps -q --no-trunc --filter name=web";
             String build = "cat /usr/lib/skep/program/current";
-            List<String> containersBefore = onEach(hosts, containers);
+            List<String> containersBefore = containers(hosts);
             List<String> oldBuilds = onEach(hosts, build);
 
             List<String> failures = new CopyOnWriteArrayList<>();
@@ -130,7 +136,9 @@ final class ClusterFaultsTest {
                         50,
                         TimeUnit.MILLISECONDS);
 
+                laptop.docker("swarm update --autolock=true >/dev/null");
                 String failed = laptop.apply(1, broken, "");
+                laptop.docker("swarm update --autolock=false");
                 assertThat(failed).contains("the upgrade failed and was rolled back");
                 assertThat(failed.lines().filter(line -> line.endsWith(": upgrading")))
                         .hasSize(1);
@@ -142,18 +150,20 @@ final class ClusterFaultsTest {
                         .orElseThrow()
                         .split(" ", -1)[0];
 
-                laptop.killApplyAt(": upgrading", current, "");
+                laptop.killApplyInInstallation(": upgrading", current);
                 List<String> order = laptop.apply(0, current, "")
                         .lines()
                         .filter(line -> line.endsWith(": upgraded"))
                         .map(line -> line.substring(0, line.indexOf(':')))
                         .toList();
                 assertThat(order).hasSize(4).endsWith(leader, hosts.get(3).name());
+            } finally {
+                System.out.println(requests + " requests, " + failures.size() + " failed");
+                failures.stream().limit(100).forEach(System.out::println);
             }
 
-            System.out.println(requests + " requests, " + failures.size() + " failed");
             assertThat(failures).isEmpty();
-            assertThat(onEach(hosts, containers)).isEqualTo(containersBefore).doesNotContain("");
+            assertThat(containers(hosts)).isEqualTo(containersBefore).doesNotContain("");
             assertThat(onEach(hosts, build)).doesNotContainAnyElementsOf(oldBuilds);
             assertThat(
                             laptop.run(
@@ -174,6 +184,7 @@ final class ClusterFaultsTest {
             hosts.addAll(lab.addWithDocker(3));
             Path archive =
                     Path.of(lab.shell("ls " + packages(lab) + "/*.tar.gz").expect());
+            laptop.installClient();
             hosts.get(1).shell("ufw allow 22/tcp; ufw --force enable").expect();
             hosts.get(1)
                     .shell("echo pi:secret | chpasswd; sed -i s/NOPASSWD:// /etc/sudoers.d/pi")
@@ -187,14 +198,11 @@ final class ClusterFaultsTest {
 
             laptop.write("", manager, "address: " + hosts.get(1).address(), docker);
             hosts.get(2).shell("systemctl stop ssh").expect();
-            for (String phase : List.of(
-                    "opening the firewall",
-                    "uploading",
-                    "installing Skep",
-                    "creating the cluster",
-                    "joining as a worker")) {
-                laptop.killApplyAt(": " + phase, archive, "");
-            }
+            laptop.killApplyAt(": opening the firewall", archive, "");
+            laptop.killApplyAt(": uploading", archive, "");
+            laptop.killApplyInInstallation(": installing Skep", archive);
+            laptop.killApplyAt(": creating the cluster", archive, "");
+            laptop.killApplyAt(": joining as a worker", archive, "");
             assertThat(laptop.apply(1, archive, "")).contains(hosts.get(2).address() + ": unreachable");
             assertThat(laptop.nodes()).hasSize(2);
             hosts.get(2).shell("systemctl start ssh").expect();

@@ -1,16 +1,21 @@
 package io.skep.e2e;
 
+import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * A lab of {@link DebianHost}s and an administrator's laptop that reaches them over ssh.
@@ -24,6 +29,7 @@ final class DebianLab implements AutoCloseable {
 
     private final Lab network;
     private final Path laptop;
+    private final List<DebianHost> hosts = new ArrayList<>();
 
     /** Creates a lab without hosts; the parameters are those of {@link Lab#Lab(String, String)}. */
     DebianLab(String prefix, String net) throws IOException {
@@ -94,6 +100,7 @@ final class DebianLab implements AutoCloseable {
                                 CompletableFuture.runAsync(() -> host.boot(withDocker), Thread::startVirtualThread))
                         .toArray(CompletableFuture[]::new))
                 .join();
+        hosts.addAll(added);
         return added;
     }
 
@@ -140,8 +147,60 @@ final class DebianLab implements AutoCloseable {
         return Shell.run(TIMEOUT, environment(), List.of("env", "-C", laptop.toString(), "bash", "-ec", lines));
     }
 
+    /**
+     * Runs lines of bash on the laptop, and prints their output and errors with the time of each line. Kills them with
+     * their child processes at the first line that the predicate accepts.
+     */
+    Shell.Result follow(String lines, Predicate<String> kill) {
+        List<String> command = List.of("timeout", TIMEOUT.toSeconds() + "s", "bash", "-ec", lines);
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(laptop.toFile())
+                .redirectInput(new File("/dev/null"))
+                .redirectErrorStream(true);
+        builder.environment().putAll(environment());
+        StringBuilder output = new StringBuilder();
+        print("$ " + lines);
+        try {
+            Process process = builder.start();
+            try (BufferedReader reader = process.inputReader(StandardCharsets.UTF_8)) {
+                for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+                    print(line);
+                    output.append(line).append('\n');
+                    if (kill.test(line)) {
+                        List<ProcessHandle> children = process.descendants().toList();
+                        process.destroyForcibly();
+                        children.forEach(ProcessHandle::destroyForcibly);
+                        break;
+                    }
+                }
+            }
+            int status = process.onExit().join().exitValue();
+            print("exit code " + status);
+            return new Shell.Result(command, status, output.toString(), "");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void print(String line) {
+        System.out.printf("%1$tT.%1$tL %2$s%n", System.currentTimeMillis(), line);
+    }
+
+    /** Keeps the hosts' logs in {@code target/host-logs}, because the hosts are gone when a test reports a failure. */
     @Override
     public void close() {
-        network.close();
+        try {
+            Path logs = Files.createDirectories(HOME.resolve("target/host-logs"));
+            for (DebianHost host : hosts) {
+                Files.writeString(
+                        logs.resolve(host.name() + ".log"),
+                        host.shell("journalctl -o short-precise; cat /var/lib/skep-cluster/log")
+                                .out());
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            network.close();
+        }
     }
 }

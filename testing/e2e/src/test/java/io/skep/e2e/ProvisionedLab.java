@@ -2,26 +2,29 @@ package io.skep.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Runs {@code skep cluster} on the laptop of a {@link DebianLab}, for the cluster {@code home}. */
 record ProvisionedLab(DebianLab lab) {
     /** Returns the output of a command, with its standard error, and requires its exit code. */
     String run(int status, String lines) {
-        long start = System.nanoTime();
-        Shell.Result result = lab.shell("exec 2>&1\n" + lines);
-        System.out.printf("$ %s (%.1f s)%n%s%n", lines, (System.nanoTime() - start) / 1e9, result.out());
+        Shell.Result result = lab.follow(lines, _ -> false);
         assertThat(result.status()).as(result.out()).isEqualTo(status);
         return result.out().strip();
     }
 
     String apply(int status, Path packages, String options) {
         return run(status, "skep cluster apply --package " + packages + " " + options);
+    }
+
+    /** Makes {@code skep} that of the client archive, outside the checkout. */
+    void installClient() {
+        lab.shell("tar -xf " + DebianLab.packages() + "/skep-client.tar.gz; ln -s ../skep-client/bin/skep bin/")
+                .expect();
     }
 
     String docker(String arguments) {
@@ -45,25 +48,28 @@ record ProvisionedLab(DebianLab lab) {
     }
 
     /** Starts an apply, and kills it with its ssh processes once a progress line has the text. */
-    void killApplyAt(String text, Path packages, String options) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(
-                        "bash", "-c", "exec skep cluster apply --package " + packages + " " + options)
-                .directory(lab.laptop().toFile())
-                .redirectErrorStream(true);
-        builder.environment().putAll(lab.environment());
-        Process apply = builder.start();
-        StringBuilder output = new StringBuilder();
-        try (BufferedReader lines = apply.inputReader(StandardCharsets.UTF_8)) {
-            String line = lines.readLine();
-            for (; line != null && !line.contains(text); line = lines.readLine()) {
-                output.append(line).append('\n');
+    void killApplyAt(String text, Path packages, String options) {
+        killApply(text, packages, options, _ -> {});
+    }
+
+    /** Kills an apply once the host whose progress line has the text is in the middle of its installation. */
+    void killApplyInInstallation(String text, Path packages) {
+        killApply(
+                text,
+                packages,
+                "",
+                line -> lab.shell("timeout 120 ssh " + line.substring(0, line.indexOf(':'))
+                                + " 'until [ -e /var/lib/skep-cluster/installing ]; do sleep 0.1; done'")
+                        .expect());
+    }
+
+    private void killApply(String text, Path packages, String options, Consumer<String> beforeKill) {
+        Shell.Result result = lab.follow("exec skep cluster apply --package " + packages + " " + options, line -> {
+            if (line.contains(text)) {
+                beforeKill.accept(line);
             }
-            assertThat(line).as("a line with \"%s\" in:%n%s", text, output).isNotNull();
-        } finally {
-            List<ProcessHandle> children = apply.descendants().toList();
-            apply.destroyForcibly().onExit().join();
-            children.forEach(ProcessHandle::destroyForcibly);
-        }
-        System.out.printf("killed at \"%s\" after:%n%s%n", text, output);
+            return line.contains(text);
+        });
+        assertThat(result.out()).contains(text);
     }
 }

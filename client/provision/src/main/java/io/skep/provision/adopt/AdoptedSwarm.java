@@ -1,9 +1,9 @@
 package io.skep.provision.adopt;
 
+import io.skep.common.JsonView;
 import io.skep.provision.adopt.AdoptionJournal.FormerNode;
 import io.skep.provision.apply.HostTasks;
 import io.skep.provision.apply.ManagerApi;
-import io.skep.provision.ssh.JsonView;
 import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,12 +2,12 @@ package io.skep.provision.adopt;
 
 import io.skep.backup.adopt.AdoptionFinding;
 import io.skep.backup.adopt.AdoptionStage;
+import io.skep.common.JsonView;
 import io.skep.provision.adopt.AdoptionHosts.Confirmation;
 import io.skep.provision.adopt.AdoptionJournal.FormerNode;
 import io.skep.provision.adopt.AdoptionJournal.Phase;
 import io.skep.provision.apply.HostTasks;
 import io.skep.provision.host.SkepPackage;
-import io.skep.provision.ssh.JsonView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.skep.provision.adopt;
 
-import io.skep.provision.ssh.JsonView;
+import io.skep.common.JsonView;
+import io.skep.provision.ssh.JsonText;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -77,7 +78,7 @@ final class AdoptionJournal {
     void enter(Phase phase) throws IOException {
         Map<String, @Nullable Object> next = stored.fields();
         next.put("Phase", phase.name());
-        first.write(RECORD, new JsonView(next).toJson());
+        first.write(RECORD, JsonText.of(next));
     }
 
     void delete() throws IOException {

@@ -1,9 +1,8 @@
 package io.skep.provision.apply;
 
-import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import io.skep.provision.host.LinuxDockerHost;
 import io.skep.provision.plan.HostPlan;
-import io.skep.provision.ssh.JsonView;
 import io.skep.provision.ssh.RemoteApi;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -228,7 +227,8 @@ final class ClusterProof {
                     .lines()
                     .filter(each -> each.contains("\"error\""))
                     .toList()) {
-                String error = new JsonView(JsonTree.read(line.getBytes(StandardCharsets.UTF_8))).text("error");
+                String error =
+                        JsonView.read(line.getBytes(StandardCharsets.UTF_8)).text("error");
                 if (!error.isEmpty()) {
                     throw new IOException("failed to create the test image: " + error);
                 }

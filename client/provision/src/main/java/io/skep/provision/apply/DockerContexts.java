@@ -2,8 +2,8 @@ package io.skep.provision.apply;
 
 import io.skep.certs.PrivateFiles;
 import io.skep.common.Digests;
-import io.skep.common.JsonTree;
-import io.skep.provision.ssh.JsonView;
+import io.skep.common.JsonView;
+import io.skep.provision.ssh.JsonText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -69,7 +69,7 @@ public final class DockerContexts {
                 "Endpoints", Map.of("docker", Map.of("Host", endpoint, "SkipTLSVerify", false)));
         PrivateFiles.write(
                 Files.createDirectories(directory("meta", name)).resolve("meta.json"),
-                new JsonView(context).toJson().getBytes(StandardCharsets.UTF_8),
+                JsonText.of(context).getBytes(StandardCharsets.UTF_8),
                 PrivateFiles.Readers.EVERYONE);
     }
 
@@ -106,7 +106,7 @@ public final class DockerContexts {
                         .filter(Files::exists)
                         .toList()) {
                     try {
-                        JsonView context = new JsonView(JsonTree.read(Files.readAllBytes(file)));
+                        JsonView context = JsonView.read(Files.readAllBytes(file));
                         contexts.put(context.text("Name"), context);
                     } catch (IOException e) {
                         throw new IOException("failed to read the docker context " + file + ": " + e.getMessage(), e);

@@ -1,9 +1,9 @@
 package io.skep.provision.apply;
 
+import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.provision.plan.ClusterFacts;
 import io.skep.provision.plan.ClusterNode;
-import io.skep.provision.ssh.JsonView;
 import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package io.skep.provision.apply;
 
 import io.skep.certs.TextDecoder;
+import io.skep.common.JsonView;
 import io.skep.provision.host.HostDriver;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SkepPackage;
@@ -15,7 +16,6 @@ import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.LocalState;
 import io.skep.provision.plan.PlanOptions;
-import io.skep.provision.ssh.JsonView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.provision.ssh.JsonView;
+import io.skep.common.JsonView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

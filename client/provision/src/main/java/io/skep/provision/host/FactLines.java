@@ -2,8 +2,8 @@ package io.skep.provision.host;
 
 import io.skep.certs.TextDecoder;
 import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import io.skep.common.Subnet;
-import io.skep.provision.ssh.JsonView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package io.skep.provision.host;
 
-import io.skep.provision.ssh.JsonView;
+import io.skep.common.JsonView;
+import io.skep.provision.ssh.JsonText;
 import io.skep.provision.ssh.RemoteApi;
 import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
@@ -130,8 +131,8 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
                         "CA", files.ca(),
                         "CERTIFICATE", files.certificate(),
                         "KEY", files.key(),
-                        "DAEMON_JSON", new JsonView(files.settings()).toJson() + "\n",
-                        "MANAGED", files.managed().isEmpty() ? "" : new JsonView(files.managed()).toJson(),
+                        "DAEMON_JSON", JsonText.of(files.settings()) + "\n",
+                        "MANAGED", files.managed().isEmpty() ? "" : JsonText.of(files.managed()),
                         "DROP_IN", dropIn(facts.daemon(), files),
                         "RESTART", restart ? "yes" : ""),
                 "configure");

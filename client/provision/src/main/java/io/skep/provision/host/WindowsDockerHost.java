@@ -1,6 +1,7 @@
 package io.skep.provision.host;
 
-import io.skep.provision.ssh.JsonView;
+import io.skep.common.JsonView;
+import io.skep.provision.ssh.JsonText;
 import io.skep.provision.ssh.PowerShell;
 import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
@@ -97,9 +98,9 @@ final class WindowsDockerHost implements HostDriver {
                         "KEY",
                         files.key(),
                         "DAEMON_JSON",
-                        new JsonView(files.settings()).toJson() + "\n",
+                        JsonText.of(files.settings()) + "\n",
                         "MANAGED",
-                        files.managed().isEmpty() ? "" : new JsonView(files.managed()).toJson(),
+                        files.managed().isEmpty() ? "" : JsonText.of(files.managed()),
                         "COMMAND",
                         command,
                         "ORIGINAL_COMMAND",

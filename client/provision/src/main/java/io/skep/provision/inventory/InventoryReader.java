@@ -4,7 +4,7 @@ import io.skep.common.Subnet;
 import io.skep.config.DaemonJsonCheck;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.inventory.InventoryHost.Role;
-import io.skep.provision.ssh.JsonView;
+import io.skep.provision.ssh.JsonText;
 import io.skep.provision.ssh.SshTarget;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlPosition;
@@ -213,7 +213,7 @@ public final class InventoryReader {
             if (TLS_KEYS.contains(key)) {
                 throw position.error("\"" + key + "\" is set by skep cluster apply; to use your own CA, see --certs");
             }
-            String json = new JsonView(Map.of(key, setting)).toJson();
+            String json = JsonText.of(Map.of(key, setting));
             if (URL_WITH_PASSWORD.matcher(json).find() || json.contains("\"splunk-token\"")) {
                 throw position.error(
                         "\"" + key + "\" contains a secret; set it in the host's own daemon.json, where it is kept");

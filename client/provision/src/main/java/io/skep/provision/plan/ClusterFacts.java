@@ -1,7 +1,7 @@
 package io.skep.provision.plan;
 
+import io.skep.common.JsonView;
 import io.skep.common.Subnet;
-import io.skep.provision.ssh.JsonView;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.skep.provision.plan;
 
-import io.skep.provision.ssh.JsonView;
+import io.skep.common.JsonView;
 import java.util.Map;
 
 /**

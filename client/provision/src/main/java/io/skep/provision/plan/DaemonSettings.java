@@ -1,9 +1,9 @@
 package io.skep.provision.plan;
 
+import io.skep.common.JsonView;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
-import io.skep.provision.ssh.JsonView;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

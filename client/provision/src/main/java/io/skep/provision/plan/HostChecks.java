@@ -1,10 +1,10 @@
 package io.skep.provision.plan;
 
+import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.MachineFacts;
 import io.skep.provision.host.MachineFacts.LinkSubnet;
-import io.skep.provision.ssh.JsonView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,7 @@
 package io.skep.provision.ssh;
 
 import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import io.skep.http.ApiExchange;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -72,7 +73,7 @@ public final class RemoteApi implements AutoCloseable {
 
     /** Sends a document, and returns the bytes of the response. */
     public byte[] download(String path, Map<String, ? extends @Nullable Object> document) throws IOException {
-        byte[] body = new JsonView(document).toJson().getBytes(StandardCharsets.UTF_8);
+        byte[] body = JsonText.of(document).getBytes(StandardCharsets.UTF_8);
         return send("POST", path, "application/json", body, TIMEOUT);
     }
 

@@ -3,6 +3,7 @@ package io.skep.provision.plan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.HostFacts;
@@ -12,7 +13,6 @@ import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.inventory.InventoryReader;
-import io.skep.provision.ssh.JsonView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import io.skep.api.json.RecordJson;
 import io.skep.backup.adopt.AdoptionFinding;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineException;
+import io.skep.common.JsonView;
 import io.skep.engine.Engine;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.CreateVolume;
@@ -25,17 +26,17 @@ import org.jspecify.annotations.Nullable;
 final class DockerDataCopy {
     private DockerDataCopy() {}
 
-    static boolean isLocal(ApiValue volume) {
+    static boolean isLocal(JsonView volume) {
         return volume.text("Driver").equals(Volumes.LOCAL);
     }
 
     /** Copies the images that are missing. Docker must be running. */
     static void images(Engine engine) throws IOException, InterruptedException {
         Images images = engine.images();
-        for (ApiValue image : LocalApi.get("/images/json").list()) {
+        for (JsonView image : LocalApi.get("/images/json").list()) {
             String id = image.text("Id");
             List<String> names = Stream.concat(image.list("RepoTags").stream(), image.list("RepoDigests").stream())
-                    .map(ApiValue::text)
+                    .map(JsonView::text)
                     .filter(name -> !name.startsWith("<none>"))
                     .toList();
             try {
@@ -78,7 +79,7 @@ final class DockerDataCopy {
 
     /** Copies the volumes, replacing what an interrupted run has copied. Docker must be stopped. */
     static void volumes(Engine engine, DockerHostRecord docker) throws IOException, InterruptedException {
-        for (ApiValue volume : docker.volumes()) {
+        for (JsonView volume : docker.volumes()) {
             Path source = Path.of(volume.text("Mountpoint"));
             // The anonymous volumes of "docker run --rm" went with their containers.
             if (!isLocal(volume) || Files.notExists(source)) {
@@ -99,9 +100,9 @@ final class DockerDataCopy {
 
     /** Creates the local networks with their subnets. Docker's bridges must be gone. */
     static void networks(Engine engine, DockerHostRecord docker, Consumer<AdoptionFinding> report) {
-        List<ApiValue> networks = new ArrayList<>(docker.localNetworks());
+        List<JsonView> networks = new ArrayList<>(docker.localNetworks());
         networks.sort(Comparator.comparing(network -> !isConfigOnly(network)));
-        for (ApiValue network : networks) {
+        for (JsonView network : networks) {
             Map<String, @Nullable Object> request = network.fields();
             request.remove("Scope");
             if (isConfigOnly(network)) {
@@ -122,7 +123,7 @@ final class DockerDataCopy {
         }
     }
 
-    private static boolean isConfigOnly(ApiValue network) {
+    private static boolean isConfigOnly(JsonView network) {
         return Boolean.TRUE.equals(network.at("ConfigOnly").value());
     }
 }

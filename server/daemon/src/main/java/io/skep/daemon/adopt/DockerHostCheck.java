@@ -5,6 +5,7 @@ import static io.skep.backup.adopt.AdoptionFinding.note;
 import static io.skep.backup.adopt.AdoptionFinding.warning;
 
 import io.skep.backup.adopt.AdoptionFinding;
+import io.skep.common.JsonView;
 import io.skep.control.model.DisplayFormat;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +38,7 @@ final class DockerHostCheck {
     }
 
     private void checkEngine() {
-        ApiValue info = docker.info();
+        JsonView info = docker.info();
         String version = info.text("ServerVersion");
         int major = version.matches("\\d{1,4}\\..*") ? Integer.parseInt(version.split("\\.", 2)[0]) : 0;
         if (major < DOCKER_MAJOR_MIN || major > DOCKER_MAJOR_MAX) {
@@ -95,8 +96,8 @@ final class DockerHostCheck {
     }
 
     private void checkData(Path dataRoot) throws IOException {
-        ApiValue usage = LocalApi.get("/system/df");
-        for (ApiValue container : usage.list("Containers")) {
+        JsonView usage = LocalApi.get("/system/df");
+        for (JsonView container : usage.list("Containers")) {
             if (container.text("State").equals("running")
                     && container.text("Labels", "com.docker.swarm.task.id").isEmpty()) {
                 findings.add(warning(
@@ -105,10 +106,10 @@ final class DockerHostCheck {
             }
         }
         long volumeBytes = 0;
-        for (ApiValue volume : usage.list("Volumes")) {
+        for (JsonView volume : usage.list("Volumes")) {
             volumeBytes += Math.max(0, volume.number("UsageData", "Size"));
         }
-        for (ApiValue volume : docker.volumes()) {
+        for (JsonView volume : docker.volumes()) {
             String name = "volume " + volume.text("Name");
             if (!DockerDataCopy.isLocal(volume)) {
                 findings.add(warning(name + " belongs to the plugin " + volume.text("Driver") + " and is not copied"));

@@ -1,8 +1,10 @@
 package io.skep.daemon.adopt;
 
 import io.skep.certs.PrivateFiles;
+import io.skep.common.JsonView;
 import io.skep.image.oci.OciJson;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -15,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class DockerHostRecord {
     private static final Set<String> PREDEFINED_NETWORKS = Set.of("bridge", "host", "none");
 
-    private final ApiValue record;
+    private final JsonView record;
 
-    private DockerHostRecord(ApiValue record) {
+    private DockerHostRecord(JsonView record) {
         this.record = record;
     }
 
@@ -26,11 +28,11 @@ final class DockerHostRecord {
         record.put("Info", LocalApi.get("/info").value());
         record.put("Volumes", LocalApi.get("/volumes").at("Volumes").value());
         record.put("Networks", LocalApi.get("/networks").value());
-        return new DockerHostRecord(new ApiValue(record));
+        return new DockerHostRecord(new JsonView(record));
     }
 
     static DockerHostRecord read(Path file) throws IOException {
-        return new DockerHostRecord(ApiValue.read(file));
+        return new DockerHostRecord(JsonView.read(Files.readAllBytes(file)));
     }
 
     /** Volume options may contain passwords. */
@@ -38,7 +40,7 @@ final class DockerHostRecord {
         PrivateFiles.write(file, OciJson.write(record.fields()), PrivateFiles.Readers.OWNER);
     }
 
-    ApiValue info() {
+    JsonView info() {
         return record.at("Info");
     }
 
@@ -50,12 +52,12 @@ final class DockerHostRecord {
         return root().resolve("swarm");
     }
 
-    List<ApiValue> volumes() {
+    List<JsonView> volumes() {
         return record.list("Volumes");
     }
 
     /** Returns the networks of this host alone, except those that every engine has. */
-    List<ApiValue> localNetworks() {
+    List<JsonView> localNetworks() {
         return record.list("Networks").stream()
                 .filter(network ->
                         network.text("Scope").equals("local") && !PREDEFINED_NETWORKS.contains(network.text("Name")))
@@ -65,7 +67,7 @@ final class DockerHostRecord {
     /** Returns the bridges that Docker created. One with a name of the user's choice may be the user's own. */
     Set<String> bridges() {
         Set<String> names = new TreeSet<>(List.of("docker0", "docker_gwbridge"));
-        for (ApiValue network : record.list("Networks")) {
+        for (JsonView network : record.list("Networks")) {
             if (network.text("Driver").equals("bridge")) {
                 names.add("br-" + network.text("Id").substring(0, 12));
             }

@@ -3,6 +3,7 @@ package io.skep.daemon.adopt;
 import io.skep.backup.adopt.AdoptionFinding;
 import io.skep.certs.TextDecoder;
 import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import io.skep.config.Configuration;
 import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;
@@ -34,7 +35,7 @@ final class DockerSettings {
     private Configuration configuration;
 
     /** Merges the files, and writes nothing yet. The info has the settings that Docker may have got as flags. */
-    DockerSettings(Path dockerFile, ApiValue info, Path skepFile) throws IOException {
+    DockerSettings(Path dockerFile, JsonView info, Path skepFile) throws IOException {
         this.skepFile = skepFile;
         this.merged = new TreeMap<>(read(skepFile));
         this.configuration = Files.exists(skepFile) ? load(skepFile) : resolve(merged);
@@ -45,12 +46,12 @@ final class DockerSettings {
         putUnlessEmpty(pending, "https-proxy", info.at("HttpsProxy"));
         putUnlessEmpty(pending, "no-proxy", info.at("NoProxy"));
         // systemd provides the socket.
-        List<String> tcp = new ApiValue(pending.remove("hosts"))
+        List<String> tcp = new JsonView(pending.remove("hosts"))
                 .list().stream()
-                        .map(ApiValue::text)
+                        .map(JsonView::text)
                         .filter(host -> host.startsWith("tcp://"))
                         .toList();
-        putUnlessEmpty(pending, "hosts", new ApiValue(tcp));
+        putUnlessEmpty(pending, "hosts", new JsonView(tcp));
         pending.keySet().removeAll(NOT_COPIED);
         pending.keySet().removeAll(merged.keySet());
         addSupported(pending)
@@ -132,7 +133,7 @@ final class DockerSettings {
     }
 
     /** Docker hides a proxy's password behind xxxxx. */
-    private static void putUnlessEmpty(Map<String, @Nullable Object> settings, String key, ApiValue value) {
+    private static void putUnlessEmpty(Map<String, @Nullable Object> settings, String key, JsonView value) {
         if (!value.list().isEmpty() || (!value.text().isEmpty() && !value.text().contains("xxxxx"))) {
             settings.putIfAbsent(key, value.value());
         }
@@ -141,7 +142,7 @@ final class DockerSettings {
     private static Map<String, @Nullable Object> read(Path file) throws IOException {
         String text = Files.exists(file) ? TextDecoder.decode(Files.readAllBytes(file)) : "";
         try {
-            return new ApiValue(text.isBlank() ? null : JsonTree.read(text.getBytes(StandardCharsets.UTF_8))).fields();
+            return new JsonView(text.isBlank() ? null : JsonTree.read(text.getBytes(StandardCharsets.UTF_8))).fields();
         } catch (IOException e) {
             throw new IOException("failed to read " + file + ": " + e.getMessage(), e);
         }

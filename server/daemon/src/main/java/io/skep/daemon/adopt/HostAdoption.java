@@ -11,6 +11,7 @@ import io.skep.certs.PrivateFiles;
 import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.EngineException;
+import io.skep.common.JsonView;
 import io.skep.config.Configuration;
 import io.skep.engine.Engine;
 import io.skep.engine.log.LogDrivers;
@@ -174,7 +175,8 @@ public final class HostAdoption {
     private IdentityWriter readIdentity(DockerHostRecord docker, Configuration configuration, boolean manager)
             throws IOException, CredentialException {
         DockerCredentials credentials = DockerCredentials.read(docker.swarmDirectory(), unlockKey);
-        ApiValue setup = ApiValue.read(docker.swarmDirectory().resolve("docker-state.json"));
+        JsonView setup =
+                JsonView.read(Files.readAllBytes(docker.swarmDirectory().resolve("docker-state.json")));
         String advertised = setup.text("AdvertiseAddr");
         AdoptedNode node = new AdoptedNode(
                 configuration.dataRoot(),

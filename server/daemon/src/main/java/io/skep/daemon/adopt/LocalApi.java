@@ -2,7 +2,7 @@ package io.skep.daemon.adopt;
 
 import io.netty.buffer.ByteBufInputStream;
 import io.netty.handler.codec.http.HttpContent;
-import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import io.skep.http.ApiExchange;
 import io.skep.http.EngineConnection;
 import io.skep.http.SocketEngineConnection;
@@ -28,10 +28,9 @@ final class LocalApi {
 
     private LocalApi() {}
 
-    static ApiValue get(String path) throws IOException {
+    static JsonView get(String path) throws IOException {
         try (EngineConnection connection = connect()) {
-            return new ApiValue(
-                    JsonTree.read(send(connection, "GET", path, new byte[0]).readBody(RESPONSE_BYTES_MAX)));
+            return JsonView.read(send(connection, "GET", path, new byte[0]).readBody(RESPONSE_BYTES_MAX));
         }
     }
 

@@ -3,6 +3,7 @@ package io.skep.daemon.adopt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.backup.adopt.AdoptionFinding;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ class DockerSettingsTest {
                 """);
         Path skep = Files.writeString(directory.resolve("skep.json"), "{\"mtu\": 1300}");
 
-        DockerSettings settings = new DockerSettings(docker, new ApiValue(Map.of("Labels", List.of("rack=1"))), skep);
+        DockerSettings settings = new DockerSettings(docker, new JsonView(Map.of("Labels", List.of("rack=1"))), skep);
         assertThat(skep).hasContent("{\"mtu\": 1300}");
         settings.write();
 

@@ -1,18 +1,18 @@
-package io.skep.provision.ssh;
+package io.skep.common;
 
-import io.avaje.json.stream.BytesJsonWriter;
-import io.avaje.json.stream.JsonStream;
+import java.io.IOException;
 import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A value from {@link io.skep.common.JsonTree}, in which a missing field or one of another type reads as empty. */
+/** A value from {@link JsonTree}, in which a missing field or one of another type reads as empty. */
 public record JsonView(@Nullable Object value) {
-    private static final JsonStream JSON =
-            JsonStream.builder().serializeEmpty(true).serializeNulls(true).build();
+    /** Parses a document. */
+    public static JsonView read(byte[] text) throws IOException {
+        return new JsonView(JsonTree.read(text));
+    }
 
     /** Returns the value at a path of field names. */
     public JsonView at(String... path) {
@@ -55,13 +55,5 @@ public record JsonView(@Nullable Object value) {
         Map<String, String> texts = new LinkedHashMap<>();
         fields(path).forEach((name, field) -> texts.put(name, new JsonView(field).text()));
         return texts;
-    }
-
-    /** Returns the value as indented JSON. */
-    public String toJson() {
-        BytesJsonWriter writer = JSON.bufferedWriterAsBytes();
-        writer.pretty(true);
-        writer.jsonValue(value);
-        return new String(writer.result(), StandardCharsets.UTF_8);
     }
 }

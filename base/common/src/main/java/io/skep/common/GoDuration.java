@@ -1,4 +1,4 @@
-package io.skep.builder.dockerfile;
+package io.skep.common;
 
 import java.math.BigDecimal;
 import java.util.Map;
@@ -25,7 +25,7 @@ public final class GoDuration {
      *
      * @throws IllegalArgumentException with Go's words when it is none
      */
-    static long parse(String text) {
+    public static long parse(String text) {
         boolean negative = text.startsWith("-");
         String rest = negative || text.startsWith("+") ? text.substring(1) : text;
         if (rest.equals("0")) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * The gossip control plane of overlay networks, compatible with Docker Engine: cluster membership, and the entries that
@@ -88,6 +89,14 @@ public interface Gossip extends AutoCloseable {
 
     /** Sets the manager addresses to join through. They are tried until one responds, and again when isolated. */
     void setSeeds(List<InetAddress> managers);
+
+    /**
+     * Sets the Docker Engines that a manager invites while they are not members. An engine that has missed its managers
+     * looks for them only once a minute.
+     *
+     * @param nodes called on the gossip thread; must not block
+     */
+    void setDockerEngines(Supplier<List<InetAddress>> nodes);
 
     /** Joins a network: the listener receives its entries, and local entries are published. */
     void join(String networkId);

@@ -3,7 +3,12 @@ package io.skep.gossip;
 import com.google.protobuf.ByteString;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -16,11 +21,17 @@ import org.jspecify.annotations.Nullable;
 public final class GossipCore {
     private static final int SEEK_MILLIS = 1000;
     private static final int SEEK_MILLIS_MAX = 10_000;
+    private static final int INVITATIONS_AT_ONCE = 8;
+
+    /** An engine that takes part under another address, as behind NAT, is not invited for ever. */
+    private static final int INVITATIONS_MAX = 6;
 
     private final TimerQueue timers;
     private final NetworkDb tables;
     private final TimerQueue.CoalescingTimer seek;
+    private final Map<InetSocketAddress, Integer> invitations = new HashMap<>();
     private List<InetSocketAddress> seeds = List.of();
+    private Supplier<List<InetSocketAddress>> engines = List::of;
     private long patienceMillis = SEEK_MILLIS;
     private boolean started;
 
@@ -59,6 +70,11 @@ public final class GossipCore {
             patienceMillis = SEEK_MILLIS;
             seek.scheduleWithin(0);
         }
+    }
+
+    void setDockerEngines(Supplier<List<InetSocketAddress>> addresses) {
+        engines = addresses;
+        inviteEngines();
     }
 
     public void join(String networkId) {
@@ -116,8 +132,26 @@ public final class GossipCore {
         return started ? timers.nextDeadline() : Long.MAX_VALUE;
     }
 
+    private void inviteEngines() {
+        if (!started) {
+            return;
+        }
+        Set<InetSocketAddress> absent = new LinkedHashSet<>(engines.get());
+        if (!absent.isEmpty()) {
+            absent.removeAll(tables.membership().presentAddresses());
+        }
+        invitations.keySet().retainAll(absent);
+        absent.removeIf(engine -> invitations.getOrDefault(engine, 0) >= INVITATIONS_MAX);
+        for (InetSocketAddress engine :
+                absent.stream().limit(INVITATIONS_AT_ONCE).toList()) {
+            invitations.merge(engine, 1, Integer::sum);
+            tables.membership().pushPull(engine, true, () -> {});
+        }
+    }
+
     /** Asks all seeds while none of them is there: this node may be alone, or on the wrong side of a cut network. */
     private void contactSeeds() {
+        inviteEngines();
         Memberlist membership = tables.membership();
         InetSocketAddress self = membership.self().address;
         List<InetSocketAddress> others =

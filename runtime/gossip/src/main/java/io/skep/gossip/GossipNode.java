@@ -23,6 +23,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -129,11 +130,20 @@ public final class GossipNode implements Gossip {
 
     @Override
     public void setSeeds(List<InetAddress> managers) {
-        List<InetSocketAddress> addresses = managers.stream()
+        List<InetSocketAddress> addresses = withPort(managers);
+        submit(() -> core.setSeeds(addresses));
+    }
+
+    @Override
+    public void setDockerEngines(Supplier<List<InetAddress>> nodes) {
+        submit(() -> core.setDockerEngines(() -> withPort(nodes.get())));
+    }
+
+    private List<InetSocketAddress> withPort(List<InetAddress> hosts) {
+        return hosts.stream()
                 .distinct()
                 .map(address -> new InetSocketAddress(address, port))
                 .toList();
-        submit(() -> core.setSeeds(addresses));
     }
 
     @Override

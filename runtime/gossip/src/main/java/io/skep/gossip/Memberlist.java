@@ -21,9 +21,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -303,6 +305,14 @@ final class Memberlist {
             failed.put(next.getKey(), next.getValue());
             pushPull(next.getKey(), true, () -> {});
         }
+    }
+
+    /** Returns the addresses of the nodes that take part. */
+    Set<InetSocketAddress> presentAddresses() {
+        return nodes.values().stream()
+                .filter(MemberlistNode::isPresent)
+                .map(node -> node.address)
+                .collect(Collectors.toSet());
     }
 
     /** Returns whether a node with that address takes part. */

@@ -110,6 +110,20 @@ class GossipNodeTest {
         }
     }
 
+    @Test
+    void aManagerInvitesAnEngineThatDoesNotLookForIt() throws Exception {
+        int port = freePort();
+        RecordingListener heard = new RecordingListener();
+        List<InetAddress> workers = List.of(InetAddress.getByName("127.77.0.2"));
+        try (GossipNode manager = node("manager", "127.77.0.1", port, heard);
+                GossipNode worker = node("worker", "127.77.0.2", port, new RecordingListener())) {
+            worker.setKeys(keys(1, 2, 3));
+            manager.setKeys(keys(1, 2, 3));
+            manager.setDockerEngines(() -> workers);
+            heard.awaitMembers("manager", "worker");
+        }
+    }
+
     /** Managers tell the nodes one after the other, and each has something to say meanwhile. */
     @Test
     void keyRotationLosesNoNode() throws Exception {

@@ -24,6 +24,7 @@ import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeCondition;
 import io.skep.common.Subnet;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.Manager;
 import io.skep.manager.ManagerSettings;
 import io.skep.manager.ManagerSettings.Start;
@@ -47,6 +48,7 @@ import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.Peer;
 import io.skep.wire.SessionMessage;
 import io.skep.wire.UpdateNodeRequest;
@@ -700,12 +702,32 @@ final class RunningNode implements AutoCloseable {
         running.reconnect();
     }
 
+    /** Returns the addresses of the Docker Engines that are not down, if this node is a manager. */
+    private List<InetAddress> dockerEngines() {
+        Manager now = manager;
+        if (now == null) {
+            return List.of();
+        }
+        return now.localState().nodes().values().stream()
+                .filter(node -> node.getStatus().getState() != NodeStatus.State.DOWN
+                        && node.hasDescription()
+                        && !node.getStatus().getAddr().isEmpty()
+                        && !NodeCapabilities.isSkep(node))
+                .map(node -> Subnet.address(node.getStatus().getAddr()))
+                .filter(address -> !address.isAnyLocalAddress() && !address.isLoopbackAddress())
+                .toList();
+    }
+
     /** Stores the addresses, and lets the tasks' networks use them. */
     private synchronized void useLocation() {
         TaskExecutor executor = settings.executor();
         if (executor != null) {
             NodeAddresses addresses = new NodeAddresses(
-                    nodeId(), location.listen().host(), location.advertise().host(), location.dataPath());
+                    nodeId(),
+                    location.listen().host(),
+                    location.advertise().host(),
+                    location.dataPath(),
+                    this::dockerEngines);
             ManagerTransport transport = new ManagerChannels(
                             settings.version(), executor.unavailableReason(), settings.clock())
                     .transport(credentials.tls());

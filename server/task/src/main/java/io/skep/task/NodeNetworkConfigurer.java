@@ -88,6 +88,7 @@ final class NodeNetworkConfigurer {
         try {
             networks.get().attacher(attachments);
             networks.get().cluster().configure(toConfig(networks.get(), own, next));
+            networks.get().cluster().setDockerEngines(own.dockerEngines());
             networks.get()
                     .dataPath()
                     .managers(next.managers().stream()

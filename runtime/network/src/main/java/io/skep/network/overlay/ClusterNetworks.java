@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -143,6 +144,13 @@ public final class ClusterNetworks implements AutoCloseable {
         current.setSeeds(next.managers());
         encryption.update(next, networks.values());
         syncIngress(next);
+    }
+
+    /** Sets {@link Gossip#setDockerEngines}, after {@link #configure}. */
+    public synchronized void setDockerEngines(Supplier<List<InetAddress>> nodes) {
+        if (gossip != null) {
+            gossip.setDockerEngines(nodes);
+        }
     }
 
     private void setGossip(@Nullable Gossip next) {

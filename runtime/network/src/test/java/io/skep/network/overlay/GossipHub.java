@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** An in-process gossip fake that delivers updates synchronously. */
@@ -74,6 +75,11 @@ final class GossipHub {
 
         @Override
         public void setSeeds(List<InetAddress> managers) {
+            // Everybody is known.
+        }
+
+        @Override
+        public void setDockerEngines(Supplier<List<InetAddress>> nodes) {
             // Everybody is known.
         }
 

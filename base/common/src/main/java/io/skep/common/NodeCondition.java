@@ -16,6 +16,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
     public enum Type {
         ADDRESS,
         BACKUP,
+        CERTIFICATE,
         CLOCK_SKEW,
         DATA_PATH,
         DISK_FULL,

@@ -66,7 +66,7 @@ final class ClusterStatusCommand implements Callable<Integer> {
                     node -> rows.add(List.of("", node.hostname(), role(node), node.version(), "not in the file")));
         }
         rows.addFirst(List.of("HOST", "NODE", "ROLE", "ENGINE", "STATUS"));
-        print(rows);
+        TextTable.lines(rows).forEach(terminal.out()::println);
         new ClusterProgress(terminal).printFailures(observed.failed());
         return ready ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
@@ -89,20 +89,5 @@ final class ClusterStatusCommand implements Callable<Integer> {
             return "locked";
         }
         return facts.isMember() && observed.cluster() == null ? "no leader" : "not joined";
-    }
-
-    private void print(List<List<String>> rows) {
-        for (List<String> row : rows) {
-            StringBuilder line = new StringBuilder();
-            for (int i = 0; i < row.size(); i++) {
-                int column = i;
-                int width = rows.stream()
-                        .mapToInt(each -> each.get(column).length())
-                        .max()
-                        .orElse(0);
-                line.append(row.get(i)).repeat(' ', width - row.get(i).length() + 3);
-            }
-            terminal.out().println(line.toString().stripTrailing());
-        }
     }
 }

@@ -51,6 +51,8 @@ public final class Main implements Runnable {
                 .addSubcommand(NetCommand.commandLine(terminal))
                 .addSubcommand(RegistryCommand.commandLine(terminal))
                 .addSubcommand(new RestoreCommand(terminal))
+                .addSubcommand(new StatusCommand(terminal))
+                .addSubcommand(new TopCommand(raw))
                 .addSubcommand(VolumeCommand.commandLine(terminal))
                 .addSubcommand(new WhyCommand(terminal))
                 .addSubcommand(new DashboardCommand(terminal, System.in))

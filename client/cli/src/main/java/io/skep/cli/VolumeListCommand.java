@@ -55,7 +55,7 @@ final class VolumeListCommand implements Callable<Integer> {
             }
             copies.forEach(copy -> rows.add(row(volume, copy)));
         }
-        print(rows);
+        TextTable.lines(rows).forEach(terminal.out()::println);
         VolumeCommand.printWarnings(terminal, response);
         return CommandLine.ExitCode.OK;
     }
@@ -85,19 +85,5 @@ final class VolumeListCommand implements Callable<Integer> {
             unit++;
         }
         return String.format(Locale.ROOT, unit == 0 ? "%.0f%s" : "%.1f%s", value, UNITS.get(unit));
-    }
-
-    private void print(List<List<String>> rows) {
-        StringBuilder format = new StringBuilder();
-        for (int i = 0; i < rows.getFirst().size(); i++) {
-            int column = i;
-            int width = rows.stream()
-                    .mapToInt(row -> row.get(column).length())
-                    .max()
-                    .orElseThrow();
-            format.append("%-").append(width + 3).append('s');
-        }
-        rows.forEach(row -> terminal.out()
-                .println(format.toString().formatted(row.toArray()).stripTrailing()));
     }
 }

@@ -75,11 +75,15 @@ final class WhyCommand implements Callable<Integer> {
                 out.println("  " + who + " ".repeat(width - who.length()) + "  "
                         + UserErrorText.clean(String.join("; ", texts(node, "Reasons"))));
             }
-            for (Map<?, ?> hint : objects(finding, "Hints")) {
-                out.println("  > " + message(hint, "Text"));
-                if (hint.get("Command") instanceof String commands) {
-                    commands.lines().forEach(command -> out.println("      " + printable(command)));
-                }
+            printHints(finding, out);
+        }
+    }
+
+    static void printHints(Map<?, ?> finding, PrintWriter out) {
+        for (Map<?, ?> hint : objects(finding, "Hints")) {
+            out.println("  > " + message(hint, "Text"));
+            if (hint.get("Command") instanceof String commands) {
+                commands.lines().forEach(command -> out.println("      " + printable(command)));
             }
         }
     }

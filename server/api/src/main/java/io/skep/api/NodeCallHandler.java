@@ -14,6 +14,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.remote.NodeCallInput;
 import io.skep.api.remote.PeerBlobEndpoint;
+import io.skep.api.status.LocalUsageEndpoint;
 import io.skep.api.volume.LocalVolumeEndpoints;
 import io.skep.engine.Engine;
 import io.skep.manager.relay.NodeCallStream;
@@ -22,6 +23,7 @@ import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeCallHeader;
 import io.skep.wire.NodeRequest;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,13 +47,14 @@ public final class NodeCallHandler {
      *
      * @param engine runs the containers; null on a node without any
      */
-    public NodeCallHandler(@Nullable Engine engine) {
+    public NodeCallHandler(@Nullable Engine engine, Path dataRoot) {
         engineProvider = new EngineProvider(engine);
         Routes.addContainers(forManagers, engineProvider);
         new ContainerList(engineProvider).addTo(forManagers);
         new PeerBlobEndpoint(engineProvider).addTo(forManagers);
         new BuildEndpoints(engineProvider, null).addBuildKitEndpoints(forManagers);
         new LocalVolumeEndpoints(engineProvider).addTo(forManagers);
+        new LocalUsageEndpoint(engine, dataRoot).addTo(forManagers);
         new RegistryReplicationEndpoints(engineProvider).addTo(forManagers);
     }
 

@@ -26,6 +26,8 @@ import io.skep.api.http.Router;
 import io.skep.api.remote.ClusterBuildNodes;
 import io.skep.api.remote.RemoteContainers;
 import io.skep.api.remote.SwarmContainerList;
+import io.skep.api.status.StatusEndpoints;
+import io.skep.api.status.UsageEndpoints;
 import io.skep.api.swarm.NetworkEndpoints;
 import io.skep.api.swarm.NodeEndpoints;
 import io.skep.api.swarm.SecretEndpoints;
@@ -69,6 +71,7 @@ public final class Routes {
         new RegistryAdminEndpoints(new ClusterProvider(node), node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
         new WhyEndpoints(new ClusterProvider(node), UnaryOperator.identity()).addTo(router);
+        new StatusEndpoints(node, engine.hostname(), UnaryOperator.identity(), () -> true).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), null).addTo(router);
         router.setInterceptor(new RemoteContainers(node, engineProvider));
         return router;
@@ -95,6 +98,13 @@ public final class Routes {
                         new ClusterProvider(node),
                         state ->
                                 AuthorizedView.of(state, CallerPermissions.of(CallerPermissions.access(state), caller)))
+                .addTo(router);
+        // Without a quorum the state may be older than the rules.
+        new StatusEndpoints(
+                        node,
+                        engine.hostname(),
+                        state -> AuthorizedView.of(state, CallerPermissions.of(node.access(), caller)),
+                        isAdministrator)
                 .addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), caller).addTo(router);
         router.setInterceptor(new AuthorizationFilter(node, caller, new RemoteContainers(node, engineProvider)));
@@ -143,6 +153,7 @@ public final class Routes {
         ClusterProvider clusterProvider = new ClusterProvider(node);
         new SystemEndpoints(engine, node, events, engineProvider).addTo(router);
         new ConditionEndpoints(node).addTo(router);
+        new UsageEndpoints(clusterProvider).addTo(router);
         new SwarmEndpoints(clusterProvider, node).addTo(router);
         new StateBackupEndpoints(node).addTo(router);
         new RepositoryEndpoints(

@@ -152,6 +152,7 @@ final class Daemon {
             certificates = serverCertificates;
             schedule(CERTIFICATE_CHECK, serverCertificates::check);
             schedule(EXPIRY_CHECK, serverCertificates::logExpiry);
+            schedule(CERTIFICATE_CHECK, this::updateCertificateConditions);
         }
 
         Engine engine = engine();
@@ -242,7 +243,7 @@ final class Daemon {
                 swarm.advertiseAddress(),
                 swarm.managers().stream().map(HostAndPort::toString).toList(),
                 lanNames(),
-                new NodeCallHandler(engine)::handle,
+                new NodeCallHandler(engine, configuration.dataRoot())::handle,
                 swarm.dockerDataRoot(),
                 swarm.backupInterval(),
                 conditions,
@@ -295,6 +296,13 @@ final class Daemon {
     private List<String> warnings() {
         ServerCertificates current = certificates;
         return current == null ? List.of() : current.expiryWarnings(Instant.now());
+    }
+
+    private void updateCertificateConditions() {
+        ServerCertificates current = certificates;
+        if (current != null) {
+            conditions.replace(NodeCondition.Type.CERTIFICATE, current.expiryConditions(Instant.now()));
+        }
     }
 
     private static void logConditions(List<NodeCondition> raised, List<NodeCondition> cleared) {

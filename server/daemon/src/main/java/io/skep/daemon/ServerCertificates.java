@@ -5,6 +5,8 @@ import io.skep.api.TlsContexts;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.ExpiryWarnings;
 import io.skep.certs.tls.TlsMaterial;
+import io.skep.certs.x509.Certificates;
+import io.skep.common.NodeCondition;
 import io.skep.config.Configuration.Tls;
 import io.skep.config.Configuration.TlsMode;
 import java.io.IOException;
@@ -14,6 +16,9 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,6 +95,30 @@ final class ServerCertificates implements Supplier<SslContext> {
     /** Returns which of the certificates in use expire soon, a sentence each. */
     List<String> expiryWarnings(Instant now) {
         return ExpiryWarnings.current(named(), now);
+    }
+
+    /** Returns a condition for each certificate that expires soon, so that every manager learns of it. */
+    List<NodeCondition> expiryConditions(Instant now) {
+        List<NodeCondition> conditions = new ArrayList<>();
+        named().forEach((what, certificate) -> {
+            if (!ExpiryWarnings.current(Map.of(what, certificate), now).isEmpty()) {
+                Instant end = certificate.getNotAfter().toInstant();
+                conditions.add(new NodeCondition(
+                        NodeCondition.Type.CERTIFICATE,
+                        Certificates.name(certificate),
+                        what
+                                + (now.isAfter(end) ? " expired on " : " expires on ")
+                                + LocalDate.ofInstant(end, ZoneOffset.UTC),
+                        "if skep certs issued it, renew it and copy the new files to this node\nskep certs renew"
+                                + (Certificates.isCa(certificate) ? " ca" : "")));
+            }
+        });
+        return conditions;
+    }
+
+    /** Returns the server certificate, followed by the client CAs. */
+    List<X509Certificate> inUse() {
+        return List.copyOf(named().values());
     }
 
     /** Logs those of the warnings that are new. */

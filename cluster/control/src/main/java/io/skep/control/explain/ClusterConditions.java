@@ -133,7 +133,8 @@ public final class ClusterConditions {
                         return VolumeRecords.mounts(visible, service).stream()
                                 .anyMatch(mount -> condition.getSubject().equals(VOLUME_SUBJECT + mount.name()));
                     }
-                    if (condition.getType().equals(NodeCondition.Type.LOCAL_BACKUP.id())) {
+                    if (condition.getType().equals(NodeCondition.Type.LOCAL_BACKUP.id())
+                            || condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())) {
                         return false;
                     }
                     if (condition.getType().equals(NodeCondition.Type.PORT_CONFLICT.id())) {

@@ -21,6 +21,7 @@ import io.skep.wire.NodeCallRelayGrpc;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.NodeStatus;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -62,7 +63,10 @@ public final class NodeCaller {
             throws InterruptedException {
         List<Channel> managers = new ArrayList<>();
         managers.add(self());
-        for (Member member : members) {
+        // An unreachable manager takes seconds to fail, so it comes last.
+        for (Member member : members.stream()
+                .sorted(Comparator.comparing(each -> !each.reachable()))
+                .toList()) {
             if (!member.nodeId().equals(selfId)) {
                 managers.add(peers.to(member.nodeId(), member.address()));
             }

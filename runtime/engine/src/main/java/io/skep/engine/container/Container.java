@@ -965,6 +965,16 @@ public final class Container implements CommitSource {
         return ContainerStatsCollector.sample(record, previous, context.clock().instant());
     }
 
+    /** Returns a reader of the resource counters; null unless the container is running or paused. */
+    public @Nullable ContainerUsage usage() {
+        ContainerRecord current = record;
+        int pid = current.getState().getPid();
+        return pid == 0
+                ? null
+                : new ContainerUsage(
+                        "", launcher.cgroupPath(current), context.host().unifiedCgroups(), pid);
+    }
+
     // ---- exec
 
     /** Throws if the container's state does not allow an exec process. */

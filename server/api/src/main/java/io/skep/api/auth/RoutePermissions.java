@@ -66,6 +66,8 @@ final class RoutePermissions {
                 "POST /containers/{id}/wait",
                 "GET /skep/access/self",
                 "GET /skep/conditions",
+                "GET /skep/status",
+                "GET /skep/usage",
                 "GET /skep/volume-policy",
                 "GET /skep/volumes",
                 "GET /skep/volumes/{name}",

@@ -43,6 +43,9 @@ public final class ConditionEndpoints {
 
     List<String> warnings() {
         List<Entry> entries = entries();
+        // The daemon's own warnings cover its certificates.
+        entries.removeIf(entry ->
+                entry.node().isEmpty() && entry.condition().getType().equals(NodeCondition.Type.CERTIFICATE.id()));
         List<String> warnings = new ArrayList<>();
         for (Entry entry : entries.subList(0, Math.min(entries.size(), WARNINGS_MAX))) {
             String text = NodeCondition.text(

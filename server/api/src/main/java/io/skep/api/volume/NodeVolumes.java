@@ -1,18 +1,14 @@
 package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.JsonTree;
-import io.skep.control.model.CommandException;
+import io.skep.api.backend.NodeRequests;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ClusterAccess;
-import io.skep.manager.relay.NodeCallStream;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.LocalVolumes;
 import io.skep.wire.Node;
-import io.skep.wire.NodeAnswer;
-import io.skep.wire.NodeRequest;
 import io.skep.wire.NodeStatus;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -35,7 +31,6 @@ final class NodeVolumes {
     private static final Duration LIST_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration SIZE_TIMEOUT = Duration.ofSeconds(30);
     private static final int CONCURRENT_CALLS_MAX = 32;
-    private static final int RESPONSE_BYTES_MAX = 16 << 20;
 
     private final ClusterAccess cluster;
 
@@ -131,7 +126,7 @@ final class NodeVolumes {
             return new Inventory(node, Map.of(), unreachable);
         }
         Map<String, LocalVolume> volumes = new LinkedHashMap<>();
-        LocalVolumes.parseFrom(call(node, "POST", LocalVolumeEndpoints.PATH + query, body))
+        LocalVolumes.parseFrom(NodeRequests.send(cluster, node, "POST", LocalVolumeEndpoints.PATH + query, body))
                 .getVolumesList()
                 .forEach(volume -> volumes.put(volume.getName(), volume));
         return new Inventory(node, volumes, null);
@@ -140,58 +135,6 @@ final class NodeVolumes {
     /** Deletes a volume and its data from a node. It is no error if the node has none. */
     void remove(Node node, String name) throws IOException, InterruptedException {
         String path = LocalVolumeEndpoints.PATH + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
-        var _ = call(node, "DELETE", path, ByteString.EMPTY);
-    }
-
-    private ByteString call(Node node, String method, String uri, ByteString body)
-            throws IOException, InterruptedException {
-        NodeCallStream<NodeRequest, NodeAnswer> call;
-        try {
-            call = new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
-                    .setNodeId(node.getId())
-                    .setMethod(method)
-                    .setUri(uri)
-                    .build()));
-        } catch (CommandException e) {
-            throw new IOException(e.text(), e);
-        }
-        try {
-            for (int from = 0; from < body.size(); from += NodeCallStream.CHUNK_BYTES_MAX) {
-                int to = Math.min(body.size(), from + NodeCallStream.CHUNK_BYTES_MAX);
-                call.write(NodeRequest.newBuilder()
-                        .setData(body.substring(from, to))
-                        .build());
-            }
-            call.write(NodeRequest.newBuilder().setEnd(true).build());
-            return response(call);
-        } finally {
-            call.cancel();
-        }
-    }
-
-    private static ByteString response(NodeCallStream<NodeRequest, NodeAnswer> call)
-            throws IOException, InterruptedException {
-        ByteString body = ByteString.EMPTY;
-        int status = 0;
-        NodeAnswer answer;
-        do {
-            answer = call.read();
-            if (answer == null) {
-                throw new IOException("lost the connection to the node");
-            }
-            status = Math.max(status, answer.getStatus());
-            body = body.concat(answer.getData());
-            if (body.size() > RESPONSE_BYTES_MAX) {
-                throw new IOException("the node's response exceeds " + DisplayFormat.bytes(RESPONSE_BYTES_MAX));
-            }
-        } while (!answer.getEnd());
-        if (status >= 300) {
-            throw new IOException(
-                    JsonTree.read(body.toByteArray()) instanceof Map<?, ?> error
-                                    && error.get("message") instanceof String message
-                            ? message
-                            : "the node responded with status " + status);
-        }
-        return body;
+        var _ = NodeRequests.send(cluster, node, "DELETE", path, ByteString.EMPTY);
     }
 }

@@ -21,6 +21,7 @@ import io.skep.certs.tls.TlsMaterial;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.CommandException;
 import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -45,6 +46,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateRegistry;
+import io.skep.wire.UpdateStatus;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -397,7 +399,7 @@ class AccessOverTlsTest {
     }
 
     @Test
-    void whyOmitsNamesOfHiddenObjects() throws Exception {
+    void diagnosticsOmitNamesOfHiddenObjects() throws Exception {
         var _ = cluster.execute(Command.newBuilder()
                 .setCreateService(CreateServiceRequest.newBuilder()
                         .setSpec(ServiceSpec.newBuilder()
@@ -421,6 +423,21 @@ class AccessOverTlsTest {
         assertThat(request("root", "GET /skep/why/shop_far", "").body()).contains(seen, hidden);
         assertThat(request("vera", "GET /skep/why/" + seen, "").body()).doesNotContain("bank");
         assertThat(request("vera", "GET /skep/why/bank_web", "").status()).isEqualTo(404);
+
+        cluster.submit(transaction -> transaction.put(
+                Kind.SERVICE,
+                Objects.requireNonNull(transaction.state().services().byName("bank_web")).toBuilder()
+                        .setUpdateStatus(UpdateStatus.newBuilder().setState(UpdateStatus.UpdateState.PAUSED))
+                        .build()));
+        assertThat(request("vera", "GET /skep/status", "").body().replace("\"Node\":\"board1\"", ""))
+                .contains("\"Name\":\"shop_far\",\"Message\":\"0/1 tasks running\"", seen + " and 1 more: constraint")
+                .contains("\"Nodes\":{\"Total\":1,", "\"Services\":{\"Total\":2,")
+                .doesNotContain(hidden, "bank");
+        assertThat(request("root", "GET /skep/status", "").body()).contains("shop_far", "bank_web", "board2");
+        assertThat(request("vera", "GET /skep/usage", "").body())
+                .contains("shop_web", seen)
+                .doesNotContain(hidden, "bank");
+        assertThat(request("root", "GET /skep/usage", "").body()).contains("bank_web", hidden);
     }
 
     @Test

@@ -133,7 +133,8 @@ public final class BackupStatus {
                 .toList();
     }
 
-    private static NodeCondition condition(Step step) {
+    /** Describes a step that failed or is overdue. */
+    public static NodeCondition condition(Step step) {
         String what = switch (step.kind()) {
             case VOLUME -> "the backup of volume " + step.volume();
             case RETENTION -> "the removal of old backups";

@@ -1,0 +1,311 @@
+package io.skep.control.explain;
+
+import io.skep.common.NodeCondition;
+import io.skep.control.explain.Explanation.Finding;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.Explanation.RejectionGroup;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
+import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.UpdateStatus.UpdateState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds what needs attention in one manager's state: the quorum, nodes, services and the swarm's certificates. Backs
+ * {@code skep status}. Only the first {@value #EXPLAINED_MAX} unhealthy services and nodes are explained, because an
+ * explanation costs a pass over all nodes.
+ */
+public final class ClusterStatus {
+    private static final int EXPLAINED_MAX = 100;
+    private static final int DETAILS_MAX = 5;
+    private static final Set<String> CRITICAL_CONDITIONS =
+            Set.of(NodeCondition.Type.DISK_FULL.id(), NodeCondition.Type.MANAGER_FAILED.id());
+
+    private final ClusterState state;
+    private final ClusterState visible;
+    private final List<Member> members;
+    private final Instant now;
+    private final List<StatusFinding> findings = new ArrayList<>();
+    private final int healthyServices;
+    private @Nullable Explainer explainer;
+
+    /** Inspects a state. Only the objects of {@code visible}, the caller's view of it, are reported or named. */
+    public ClusterStatus(ClusterState state, ClusterState visible, List<Member> members, Instant now) {
+        this.state = state;
+        this.visible = visible;
+        this.members = members;
+        this.now = now;
+        addQuorum();
+        addNodes();
+        this.healthyServices = addServices();
+        addCertificates();
+    }
+
+    /** Returns the findings, without node conditions, in no particular order. */
+    public List<StatusFinding> findings() {
+        return List.copyOf(findings);
+    }
+
+    public int healthyServices() {
+        return healthyServices;
+    }
+
+    /** Returns whether the caller may know the number of managers. */
+    public boolean seesAllManagers() {
+        return visible == state
+                || members.stream().allMatch(member -> visible.nodes().get(member.nodeId()) != null);
+    }
+
+    public static StatusFinding finding(Subject node, NodeConditionReport condition) {
+        return new StatusFinding(
+                CRITICAL_CONDITIONS.contains(condition.getType()) ? Severity.CRITICAL : Severity.WARNING,
+                condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())
+                        ? Category.CERTIFICATE
+                        : Category.CONDITION,
+                node,
+                condition.getMessage(),
+                List.of(),
+                StatusFinding.hints(condition.getFix()));
+    }
+
+    private Explainer explainer() {
+        if (explainer == null) {
+            explainer = new Explainer(state, visible, now);
+        }
+        return explainer;
+    }
+
+    private void addQuorum() {
+        QuorumStatus quorum = QuorumStatus.of(members);
+        if (quorum.isAvailable()) {
+            return;
+        }
+        List<String> details = new ArrayList<>();
+        if (seesAllManagers()) {
+            details.add(quorum.reachable() + " of " + quorum.managers() + " managers reachable, " + quorum.required()
+                    + " required");
+            members.stream()
+                    .filter(member -> !member.reachable())
+                    .forEach(member -> details.add(nameOf(member) + " is unreachable at " + member.address()));
+        }
+        details.add("tasks keep running, but nothing is scheduled; other findings are from the last known state");
+        findings.add(new StatusFinding(
+                Severity.CRITICAL,
+                Category.QUORUM,
+                Subject.CLUSTER,
+                "no quorum: this manager has no leader",
+                details,
+                List.of(
+                        new Hint(
+                                "start and unlock the other managers, and check that they reach each other on port"
+                                        + " 2377",
+                                ""),
+                        new Hint(
+                                "only if half or more of them are lost for good, run this on one survivor",
+                                "docker swarm init --force-new-cluster"))));
+    }
+
+    private String nameOf(Member member) {
+        Node node = visible.nodes().get(member.nodeId());
+        return node == null ? member.nodeId() : DisplayFormat.name(node);
+    }
+
+    private void addNodes() {
+        int explained = 0;
+        QuorumStatus quorum = QuorumStatus.of(members);
+        for (Node node : visible.nodes().values()) {
+            Member member = members.stream()
+                    .filter(each -> each.nodeId().equals(node.getId()))
+                    .findFirst()
+                    .orElse(null);
+            if (node.getStatus().getState() != NodeStatus.State.READY) {
+                // A drained worker is off for maintenance.
+                if (member != null || node.getSpec().getAvailability() != Availability.DRAIN) {
+                    addUnavailable(node, member != null, explained++ < EXPLAINED_MAX);
+                }
+            } else if (member != null && !member.reachable() && quorum.isAvailable()) {
+                findings.add(new StatusFinding(
+                        Severity.WARNING,
+                        Category.MANAGER,
+                        Subject.of(node),
+                        "the leader cannot reach this manager at " + member.address(),
+                        tolerance(),
+                        List.of(new Hint("on that node, check the daemon and its firewall", "skep doctor"))));
+            }
+        }
+    }
+
+    private List<String> tolerance() {
+        QuorumStatus quorum = QuorumStatus.of(members);
+        return quorum.isAvailable() && quorum.reachable() == quorum.required() && seesAllManagers()
+                ? List.of("the cluster loses its quorum if one more manager fails")
+                : List.of();
+    }
+
+    private void addUnavailable(Node node, boolean manager, boolean explain) {
+        String name = DisplayFormat.name(node);
+        List<String> details = new ArrayList<>(manager ? tolerance() : List.of());
+        List<Hint> hints = new ArrayList<>();
+        for (Finding finding : explain ? explainer().explain(node).findings() : List.<Finding>of()) {
+            // The others are about its former tasks and its last conditions.
+            if (!finding.hints().isEmpty() && !finding.subjects().contains("node " + name)) {
+                if (!finding.subjects().equals(List.of(name))) {
+                    details.add(String.join(", ", finding.subjects()) + ": " + finding.text());
+                }
+                hints.addAll(finding.hints());
+            }
+        }
+        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+            String quoted = DisplayFormat.shellQuote(name);
+            hints.add(new Hint(
+                    "if it is gone for good, remove it",
+                    (manager ? "docker node demote " + quoted + "\n" : "") + "docker node rm " + quoted));
+        }
+        findings.add(new StatusFinding(
+                Severity.WARNING,
+                manager ? Category.MANAGER : Category.NODE,
+                Subject.of(node),
+                PlacementExplainer.unavailable(node),
+                details.stream().limit(DETAILS_MAX).toList(),
+                hints.stream().distinct().limit(DETAILS_MAX).toList()));
+    }
+
+    /** Returns the number of healthy services. */
+    private int addServices() {
+        int healthy = 0;
+        int paused = 0;
+        List<Map.Entry<Service, ServiceHealth>> unhealthy = new ArrayList<>();
+        for (Service shown : visible.services().values()) {
+            // The caller's copy may lack what tells its versions apart.
+            Service service = state.services().get(shown.getId());
+            if (service == null) {
+                continue;
+            }
+            ServiceHealth health = ServiceHealth.of(state, service, now);
+            if (health.state() == ServiceHealth.State.HEALTHY) {
+                healthy++;
+            } else {
+                unhealthy.add(Map.entry(service, health));
+            }
+            UpdateState update = service.getUpdateStatus().getState();
+            if (update == UpdateState.PAUSED || update == UpdateState.ROLLBACK_PAUSED) {
+                addPaused(service, paused++ < EXPLAINED_MAX);
+            }
+        }
+        unhealthy.sort(Comparator.comparing((Map.Entry<Service, ServiceHealth> entry) -> severity(entry.getValue()))
+                .thenComparing(entry -> DisplayFormat.serviceName(entry.getKey())));
+        for (int i = 0; i < unhealthy.size(); i++) {
+            addUnhealthy(unhealthy.get(i).getKey(), unhealthy.get(i).getValue(), i < EXPLAINED_MAX);
+        }
+        return healthy;
+    }
+
+    private static Severity severity(ServiceHealth health) {
+        return health.state() == ServiceHealth.State.DOWN ? Severity.CRITICAL : Severity.WARNING;
+    }
+
+    private void addPaused(Service service, boolean explain) {
+        String message = service.getUpdateStatus().getMessage();
+        List<Hint> hints = explain
+                ? explainer().explain(service).findings().stream()
+                        .filter(finding -> finding.text().equals(message))
+                        .flatMap(finding -> finding.hints().stream())
+                        .toList()
+                : List.of(why(service));
+        findings.add(
+                new StatusFinding(Severity.WARNING, Category.UPDATE, Subject.of(service), message, List.of(), hints));
+    }
+
+    private void addUnhealthy(Service service, ServiceHealth health, boolean explain) {
+        List<String> details = new ArrayList<>();
+        List<Hint> hints = new ArrayList<>();
+        Task example = health.example();
+        if (example != null && explain) {
+            Explanation explanation = explainer().explain(example);
+            details.add(explanation.name() + ": " + explanation.summary());
+            for (Finding finding : explanation.findings()) {
+                if (finding.subjects().contains(explanation.name())) {
+                    finding.rejections().forEach(group -> details.add(describe(group)));
+                    hints.addAll(finding.hints());
+                }
+            }
+        }
+        if (hints.isEmpty()) {
+            hints.add(why(service));
+        }
+        String count = health.running() + "/" + health.desired() + " tasks running";
+        findings.add(new StatusFinding(
+                severity(health),
+                Category.SERVICE,
+                Subject.of(service),
+                TaskStates.isJob(service)
+                        ? "the job has a task that failed or cannot be scheduled"
+                        : health.running() < health.desired() ? count : count + ", but they keep failing",
+                details.stream().limit(DETAILS_MAX).toList(),
+                hints));
+    }
+
+    private static Hint why(Service service) {
+        return new Hint(
+                "see the state of each task",
+                "skep why " + DisplayFormat.shellQuote(DisplayFormat.serviceName(service)));
+    }
+
+    private static String describe(RejectionGroup group) {
+        String names = String.join(", ", group.names());
+        String nodes = group.more() == 0
+                ? names
+                : names.isEmpty()
+                        ? group.more() + (group.more() == 1 ? " node" : " nodes")
+                        : names + " and " + group.more() + " more";
+        return nodes + ": " + String.join("; ", group.reasons());
+    }
+
+    private void addCertificates() {
+        addCertificate(
+                Subject.CLUSTER,
+                "the swarm's root CA certificate",
+                SwarmCertificate.ofRoot(visible),
+                new Hint("rotate the CA", "docker swarm ca --rotate"));
+        for (Node node : visible.nodes().values()) {
+            addCertificate(
+                    Subject.of(node),
+                    "the node certificate was not renewed, and",
+                    SwarmCertificate.of(node),
+                    new Hint(
+                            "on that node, check that its clock is right and that it reaches a manager",
+                            "docker info"));
+        }
+    }
+
+    private void addCertificate(Subject subject, String what, @Nullable SwarmCertificate certificate, Hint hint) {
+        if (certificate == null || !certificate.isExpiring(now)) {
+            return;
+        }
+        Duration left = Duration.between(now, certificate.expiry());
+        String time = DisplayFormat.duration(left.abs());
+        findings.add(new StatusFinding(
+                left.isNegative() ? Severity.CRITICAL : Severity.WARNING,
+                Category.CERTIFICATE,
+                subject,
+                what + (left.isNegative() ? " expired " + time + " ago" : " expires in " + time),
+                hint));
+    }
+}

@@ -1,0 +1,130 @@
+package io.skep.control.explain;
+
+import io.skep.control.model.TaskStates;
+import io.skep.control.orchestrator.SlotKey;
+import io.skep.store.ClusterState;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares a service's tasks with its spec, in one pass over them.
+ *
+ * @param desired the replicas that should run, without those that exited successfully for good; 0 for a job
+ * @param running the slots with a running task
+ * @param example a task that shows why the service is not healthy, if it has one
+ */
+public record ServiceHealth(
+        State state, long desired, long running, @Nullable Task example) {
+    /** A slot with this many recent failures is in a crash loop, even while its task runs. */
+    private static final int CRASH_LOOP_FAILURES = 3;
+
+    private static final Duration CRASH_LOOP_WINDOW = Duration.ofMinutes(10);
+
+    public enum State {
+        HEALTHY,
+        /** Tasks are missing or keep failing, or a job failed. */
+        DEGRADED,
+        /** No task runs, although some should. */
+        DOWN
+    }
+
+    private static final class Slot {
+        private Task newest;
+        private boolean running;
+        private boolean completed;
+        private int recentFailures;
+
+        Slot(Task first) {
+            newest = first;
+        }
+
+        boolean isCrashLooping() {
+            return !completed && recentFailures >= CRASH_LOOP_FAILURES && TaskStates.isDesired(newest);
+        }
+
+        boolean isFinished() {
+            return !running && newest.getStatus().getState() == TaskState.COMPLETE;
+        }
+
+        boolean isMissing(ClusterState state) {
+            return !running
+                    && !isFinished()
+                    && (TaskStates.isDesired(newest)
+                            || (TaskExplainer.failed(newest) && !TaskStates.isEvicted(state, newest)));
+        }
+
+        boolean blocksJob() {
+            boolean unschedulable = newest.getStatus().getState() == TaskState.PENDING
+                    && TaskStates.isDesired(newest)
+                    && !newest.getStatus().getErr().isEmpty();
+            return !completed && (TaskExplainer.failed(newest) || unschedulable || isCrashLooping());
+        }
+    }
+
+    public static ServiceHealth of(ClusterState state, Service service, Instant now) {
+        Collection<Slot> slots = slots(state, service, now.minus(CRASH_LOOP_WINDOW));
+        long running = slots.stream().filter(slot -> slot.running).count();
+        if (TaskStates.isJob(service)) {
+            Task blocked = example(slots.stream().filter(Slot::blocksJob).toList());
+            return new ServiceHealth(blocked == null ? State.HEALTHY : State.DEGRADED, 0, running, blocked);
+        }
+        List<Slot> missing =
+                slots.stream().filter(slot -> slot.isMissing(state)).toList();
+        long desired = TaskStates.isGlobal(service)
+                ? running + missing.size()
+                : Math.max(
+                        0,
+                        service.getSpec().getReplicated().getReplicas()
+                                - slots.stream().filter(Slot::isFinished).count());
+        if (running < desired) {
+            return new ServiceHealth(running == 0 ? State.DOWN : State.DEGRADED, desired, running, example(missing));
+        }
+        Task looping = example(slots.stream().filter(Slot::isCrashLooping).toList());
+        return new ServiceHealth(looping == null ? State.HEALTHY : State.DEGRADED, desired, running, looping);
+    }
+
+    private static Collection<Slot> slots(ClusterState state, Service service, Instant recent) {
+        Map<SlotKey, Slot> slots = new LinkedHashMap<>();
+        boolean job = TaskStates.isJob(service);
+        for (Task task : state.tasksOfService(service.getId())) {
+            if (task.getDesiredState() == TaskState.REMOVE
+                    || (job
+                            && !task.getJobIteration()
+                                    .equals(service.getJobStatus().getJobIteration()))) {
+                continue;
+            }
+            Slot slot = slots.computeIfAbsent(SlotKey.of(service, task), _ -> new Slot(task));
+            if (TaskStates.createdAt(task).isAfter(TaskStates.createdAt(slot.newest))) {
+                slot.newest = task;
+            }
+            TaskState reached = task.getStatus().getState();
+            slot.running |= reached == TaskState.RUNNING && !TaskStates.isStopped(state, task);
+            slot.completed |= job && reached == TaskState.COMPLETE;
+            if (TaskExplainer.failed(task)
+                    && task.getSpecVersion().equals(service.getSpecVersion())
+                    && TaskStates.statusTime(task).isAfter(recent)) {
+                slot.recentFailures++;
+            }
+        }
+        return slots.values();
+    }
+
+    /** Prefers a desired task: a slot with only failed ones may be left over from a scale-down. */
+    private static @Nullable Task example(List<Slot> slots) {
+        return slots.stream()
+                .map(slot -> slot.newest)
+                .min(Comparator.comparing((Task task) -> !TaskStates.isDesired(task))
+                        .thenComparingLong(Task::getSlot)
+                        .thenComparing(Task::getNodeId))
+                .orElse(null);
+    }
+}

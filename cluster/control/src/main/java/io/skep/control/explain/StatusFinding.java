@@ -1,0 +1,75 @@
+package io.skep.control.explain;
+
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.model.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * A problem that {@code skep status} reports.
+ *
+ * @param message what is wrong, without the name of the object
+ * @param details further lines about the cause
+ * @param hints suggested fixes, most promising first
+ */
+public record StatusFinding(
+        Severity severity, Category category, Subject subject, String message, List<String> details, List<Hint> hints) {
+    /** Most important first. */
+    public static final Comparator<StatusFinding> ORDER = Comparator.comparing(StatusFinding::severity)
+            .thenComparing(StatusFinding::category)
+            .thenComparing(finding -> finding.subject().name());
+
+    public StatusFinding {
+        details = List.copyOf(details);
+        hints = List.copyOf(hints);
+    }
+
+    public StatusFinding(Severity severity, Category category, Subject subject, String message, Hint... hints) {
+        this(severity, category, subject, message, List.of(), List.of(hints));
+    }
+
+    public enum Severity {
+        CRITICAL,
+        WARNING
+    }
+
+    /** Causes come before their effects. */
+    public enum Category {
+        SWARM,
+        QUORUM,
+        MANAGER,
+        NODE,
+        CONDITION,
+        SERVICE,
+        UPDATE,
+        CERTIFICATE,
+        BACKUP
+    }
+
+    /**
+     * The object that a finding is about.
+     *
+     * @param type {@code node}, {@code service} or {@code volume}; empty for the whole cluster
+     */
+    public record Subject(String type, String id, String name) {
+        public static final Subject CLUSTER = new Subject("", "", "");
+
+        public static Subject of(Node node) {
+            return new Subject("node", node.getId(), DisplayFormat.name(node));
+        }
+
+        public static Subject of(Service service) {
+            return new Subject("service", service.getId(), DisplayFormat.serviceName(service));
+        }
+    }
+
+    /** Converts the fix of a node condition: one line of advice, then one command per line. */
+    public static List<Hint> hints(String fix) {
+        List<String> lines = fix.lines().toList();
+        return lines.isEmpty()
+                ? List.of()
+                : List.of(new Hint(lines.getFirst(), String.join("\n", lines.subList(1, lines.size()))));
+    }
+}

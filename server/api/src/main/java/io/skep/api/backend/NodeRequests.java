@@ -1,0 +1,73 @@
+package io.skep.api.backend;
+
+import com.google.protobuf.ByteString;
+import io.skep.common.JsonTree;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.DisplayFormat;
+import io.skep.manager.ClusterAccess;
+import io.skep.manager.relay.NodeCallStream;
+import io.skep.wire.Node;
+import io.skep.wire.NodeAnswer;
+import io.skep.wire.NodeRequest;
+import java.io.IOException;
+import java.util.Map;
+
+/** Sends a request with a small response from a manager to a node. */
+public final class NodeRequests {
+    private static final int RESPONSE_BYTES_MAX = 16 << 20;
+
+    private NodeRequests() {}
+
+    /** Returns the body of a successful response. It has no timeout; interrupt the thread to cancel it. */
+    public static ByteString send(ClusterAccess cluster, Node node, String method, String uri, ByteString body)
+            throws IOException, InterruptedException {
+        NodeCallStream<NodeRequest, NodeAnswer> call;
+        try {
+            call = new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
+                    .setNodeId(node.getId())
+                    .setMethod(method)
+                    .setUri(uri)
+                    .build()));
+        } catch (CommandException e) {
+            throw new IOException(e.text(), e);
+        }
+        try {
+            for (int from = 0; from < body.size(); from += NodeCallStream.CHUNK_BYTES_MAX) {
+                int to = Math.min(body.size(), from + NodeCallStream.CHUNK_BYTES_MAX);
+                call.write(NodeRequest.newBuilder()
+                        .setData(body.substring(from, to))
+                        .build());
+            }
+            call.write(NodeRequest.newBuilder().setEnd(true).build());
+            return response(call);
+        } finally {
+            call.cancel();
+        }
+    }
+
+    private static ByteString response(NodeCallStream<NodeRequest, NodeAnswer> call)
+            throws IOException, InterruptedException {
+        ByteString body = ByteString.EMPTY;
+        int status = 0;
+        NodeAnswer answer;
+        do {
+            answer = call.read();
+            if (answer == null) {
+                throw new IOException("lost the connection to the node");
+            }
+            status = Math.max(status, answer.getStatus());
+            body = body.concat(answer.getData());
+            if (body.size() > RESPONSE_BYTES_MAX) {
+                throw new IOException("the node's response exceeds " + DisplayFormat.bytes(RESPONSE_BYTES_MAX));
+            }
+        } while (!answer.getEnd());
+        if (status >= 300) {
+            throw new IOException(
+                    JsonTree.read(body.toByteArray()) instanceof Map<?, ?> error
+                                    && error.get("message") instanceof String message
+                            ? message
+                            : "the node responded with status " + status);
+        }
+        return body;
+    }
+}

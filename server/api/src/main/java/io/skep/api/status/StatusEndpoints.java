@@ -1,0 +1,219 @@
+package io.skep.api.status;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.backup.run.BackupStatus;
+import io.skep.common.NodeCondition;
+import io.skep.control.explain.ClusterConditions;
+import io.skep.control.explain.ClusterStatus;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.QuorumStatus;
+import io.skep.control.explain.StatusFinding;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.control.model.DisplayFormat;
+import io.skep.manager.ClusterAccess;
+import io.skep.node.ConditionReports;
+import io.skep.node.SwarmNode;
+import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
+import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
+import io.skep.wire.NodeStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * {@code /skep/status}: what needs attention, each finding with its fix. It reads only this node's memory, so it
+ * responds at once without a quorum. A node that is not a manager reports on itself.
+ */
+public final class StatusEndpoints {
+    private static final int FINDINGS_MAX = 100;
+    private static final Duration MANAGER_START_TIMEOUT = Duration.ofSeconds(2);
+
+    private final SwarmNode node;
+    private final String hostname;
+    private final UnaryOperator<ClusterState> authorizedView;
+    private final BooleanSupplier isAdministrator;
+
+    /**
+     * Creates the endpoint.
+     *
+     * @param node unfiltered, because hidden objects can be the cause of a finding
+     * @param authorizedView filters a state for the caller
+     */
+    public StatusEndpoints(
+            SwarmNode node,
+            String hostname,
+            UnaryOperator<ClusterState> authorizedView,
+            BooleanSupplier isAdministrator) {
+        this.node = node;
+        this.hostname = hostname;
+        this.authorizedView = authorizedView;
+        this.isAdministrator = isAdministrator;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", "/skep/status", _ -> status());
+    }
+
+    private Reply status() throws InterruptedException {
+        if (!isAdministrator.getAsBoolean()) {
+            return ofCluster(new ClusterProvider(node).cluster(), false);
+        }
+        ClusterAccess cluster = node.awaitCluster(MANAGER_START_TIMEOUT);
+        return cluster == null ? ofThisNode() : ofCluster(cluster, true);
+    }
+
+    private Reply ofThisNode() {
+        SwarmNode.Status status = node.status();
+        Subject self = new Subject("node", status.nodeId(), hostname);
+        List<StatusFinding> findings = new ArrayList<>(conditions(self, ownConditions()));
+        Hint log = new Hint("read the daemon's log", "journalctl -u skepd -p warning");
+        switch (status.state()) {
+            case INACTIVE ->
+                findings.add(new StatusFinding(
+                        Severity.WARNING,
+                        Category.SWARM,
+                        self,
+                        "this node is not part of a swarm",
+                        new Hint("create one, or join one with docker swarm join", "docker swarm init")));
+            case LOCKED ->
+                findings.add(new StatusFinding(
+                        Severity.CRITICAL,
+                        Category.SWARM,
+                        self,
+                        "this manager is locked",
+                        new Hint("unlock it", "docker swarm unlock")));
+            case ERROR ->
+                findings.add(new StatusFinding(
+                        Severity.CRITICAL, Category.SWARM, self, "swarm mode stopped: " + status.error(), log));
+            case PENDING ->
+                findings.add(new StatusFinding(
+                        Severity.WARNING, Category.SWARM, self, "this node has not reached a manager yet", log));
+            case ACTIVE -> {}
+        }
+        return reply(hostname, findings, _ -> {});
+    }
+
+    private Reply ofCluster(ClusterAccess cluster, boolean administrator) {
+        ClusterState state = cluster.localState();
+        ClusterState visible = authorizedView.apply(state);
+        List<Member> members = cluster.members();
+        Instant now = Instant.now();
+        ClusterStatus status = new ClusterStatus(state, visible, members, now);
+        List<StatusFinding> findings = new ArrayList<>(status.findings());
+
+        String selfId = node.status().nodeId();
+        Node own = state.nodes().get(selfId);
+        Subject self = own == null ? new Subject("node", selfId, hostname) : Subject.of(own);
+        Collection<Node> nodes = List.copyOf(visible.nodes().values());
+        // Without a quorum this node's new conditions do not reach the state.
+        if (administrator) {
+            findings.addAll(conditions(self, ownConditions()));
+        }
+        for (Node other : nodes) {
+            if (isReady(other) && !(administrator && other.getId().equals(selfId))) {
+                findings.addAll(conditions(Subject.of(other), ClusterConditions.of(visible, other).stream()));
+            }
+        }
+        findings.addAll(backups(state, visible, administrator, now));
+
+        QuorumStatus quorum = QuorumStatus.of(members);
+        Node leader = visible.nodes().get(quorum.leaderId());
+        return reply(self.name(), findings, out -> {
+            out.object("Quorum", part -> {
+                part.flag("Available", quorum.isAvailable());
+                part.text("Leader", leader == null || !quorum.isAvailable() ? "" : DisplayFormat.name(leader));
+                if (status.seesAllManagers()) {
+                    part.number("Managers", quorum.managers());
+                    part.number("Reachable", quorum.reachable());
+                    part.number("Required", quorum.required());
+                }
+            });
+            out.object("Nodes", part -> {
+                part.number("Total", nodes.size());
+                part.number(
+                        "Ready", nodes.stream().filter(StatusEndpoints::isReady).count());
+            });
+            out.object("Services", part -> {
+                part.number("Total", visible.services().size());
+                part.number("Healthy", status.healthyServices());
+            });
+        });
+    }
+
+    private static boolean isReady(Node node) {
+        return node.getStatus().getState() == NodeStatus.State.READY;
+    }
+
+    private Stream<NodeConditionReport> ownConditions() {
+        return node.conditions().stream().map(ConditionReports::of);
+    }
+
+    /** Leaves out the leader's backup conditions: {@link #backups} finds them also without a leader. */
+    private static List<StatusFinding> conditions(Subject node, Stream<NodeConditionReport> conditions) {
+        return conditions
+                .filter(condition -> !condition.getType().equals(NodeCondition.Type.BACKUP.id()))
+                .map(condition -> ClusterStatus.finding(node, condition))
+                .toList();
+    }
+
+    private static List<StatusFinding> backups(
+            ClusterState state, ClusterState visible, boolean administrator, Instant now) {
+        List<StatusFinding> findings = new ArrayList<>();
+        for (BackupStatus.Step step : new BackupStatus(state, now).steps()) {
+            if ((step.failed() || step.overdue())
+                    && (administrator || visible.volumes().get(step.volume()) != null)) {
+                NodeCondition condition = BackupStatus.condition(step);
+                findings.add(new StatusFinding(
+                        Severity.WARNING,
+                        Category.BACKUP,
+                        step.volume().isEmpty() ? Subject.CLUSTER : new Subject("volume", step.volume(), step.volume()),
+                        condition.message(),
+                        List.of(),
+                        StatusFinding.hints(condition.fix())));
+            }
+        }
+        return findings;
+    }
+
+    private static Reply reply(String node, List<StatusFinding> findings, Consumer<JsonOut> summary) {
+        List<StatusFinding> first = findings.stream()
+                .sorted(StatusFinding.ORDER)
+                .limit(FINDINGS_MAX)
+                .toList();
+        return Reply.json(JsonOut.object(out -> {
+            out.flag("Healthy", findings.isEmpty());
+            out.text("Node", node);
+            summary.accept(out);
+            out.array("Findings", first, StatusEndpoints::write);
+            out.number("More", findings.size() - first.size());
+        }));
+    }
+
+    private static void write(JsonOut out, StatusFinding finding) {
+        out.text("Severity", finding.severity().name().toLowerCase(Locale.ROOT));
+        out.text("Kind", finding.category().name().toLowerCase(Locale.ROOT));
+        out.text("ObjectType", finding.subject().type());
+        out.text("ID", finding.subject().id());
+        out.text("Name", finding.subject().name());
+        out.text("Message", finding.message());
+        out.texts("Details", finding.details());
+        out.array("Hints", finding.hints(), (hint, value) -> {
+            hint.text("Text", value.text());
+            hint.textOrOmit("Command", value.command());
+        });
+    }
+}

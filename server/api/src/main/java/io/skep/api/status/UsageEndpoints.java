@@ -1,0 +1,199 @@
+package io.skep.api.status;
+
+import com.google.protobuf.ByteString;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.NodeRequests;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.TaskStates;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.NodeUsage;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskUsage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code /skep/usage}: the live CPU, memory and disk usage of the nodes, services and tasks that the caller may see. It
+ * asks the nodes in parallel, and reports those that do not respond within {@link #TIMEOUT} as such.
+ */
+public final class UsageEndpoints {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** Well below a manager's limit of node calls, which {@code docker exec} needs too. */
+    private static final int CONCURRENT_CALLS_MAX = 200;
+
+    private final ClusterProvider clusterProvider;
+
+    /** @param error why the node's usage is unknown; empty if it is known */
+    private record NodeResult(Node node, NodeUsage usage, String error) {
+        static NodeResult failed(Node node, String error) {
+            return new NodeResult(node, NodeUsage.getDefaultInstance(), error);
+        }
+    }
+
+    private record TaskResult(Task task, TaskUsage usage) {}
+
+    /** Takes the cluster as the caller sees it. */
+    public UsageEndpoints(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", "/skep/usage", this::usage);
+    }
+
+    private Reply usage(Call call) throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        ClusterState visible = cluster.localState();
+        List<NodeResult> nodes = ask(cluster, visible);
+        List<TaskResult> tasks = new ArrayList<>();
+        Map<String, List<TaskUsage>> byService = new HashMap<>();
+        for (NodeResult node : nodes) {
+            for (TaskUsage usage : node.usage().getTasksList()) {
+                Task task = visible.tasks().get(usage.getTaskId());
+                if (task != null && task.getNodeId().equals(node.node().getId())) {
+                    tasks.add(new TaskResult(task, usage));
+                    byService
+                            .computeIfAbsent(task.getServiceId(), _ -> new ArrayList<>())
+                            .add(usage);
+                }
+            }
+        }
+        List<Service> services = visible.services().values().stream()
+                .sorted(Comparator.comparing(DisplayFormat::serviceName))
+                .toList();
+        return Reply.json(JsonOut.object(out -> {
+            out.array("Nodes", nodes, UsageEndpoints::writeNode);
+            out.array(
+                    "Services",
+                    services,
+                    (item, service) ->
+                            writeService(item, visible, service, byService.getOrDefault(service.getId(), List.of())));
+            if (call.flag("tasks")) {
+                out.array("Tasks", tasks, UsageEndpoints::writeTask);
+            }
+        }));
+    }
+
+    private static List<NodeResult> ask(ClusterAccess cluster, ClusterState visible) throws InterruptedException {
+        List<NodeResult> results = new ArrayList<>();
+        List<Node> asked = new ArrayList<>();
+        for (Node node : visible.nodes().values()) {
+            String obstacle = obstacle(node);
+            if (obstacle == null) {
+                asked.add(node);
+            } else {
+                results.add(NodeResult.failed(node, obstacle));
+            }
+        }
+        ExecutorService threads = Executors.newFixedThreadPool(
+                CONCURRENT_CALLS_MAX, Thread.ofVirtual().factory());
+        try {
+            List<Future<NodeResult>> responses = threads.invokeAll(
+                    asked.stream()
+                            .<Callable<NodeResult>>map(node -> () -> ask(cluster, node))
+                            .toList(),
+                    TIMEOUT.toMillis(),
+                    TimeUnit.MILLISECONDS);
+            for (int i = 0; i < asked.size(); i++) {
+                results.add(
+                        responses.get(i).state() == Future.State.SUCCESS
+                                ? responses.get(i).resultNow()
+                                : NodeResult.failed(asked.get(i), "is not responding"));
+            }
+        } finally {
+            threads.shutdownNow();
+        }
+        results.sort(Comparator.comparing(result -> DisplayFormat.name(result.node())));
+        return results;
+    }
+
+    private static NodeResult ask(ClusterAccess cluster, Node node) throws IOException, InterruptedException {
+        ByteString response = NodeRequests.send(cluster, node, "GET", LocalUsageEndpoint.PATH, ByteString.EMPTY);
+        return new NodeResult(node, NodeUsage.parseFrom(response), "");
+    }
+
+    private static @Nullable String obstacle(Node node) {
+        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+            return "is down";
+        }
+        if (!NodeCapabilities.isSkep(node)) {
+            return "runs Docker Engine, which reports no usage";
+        }
+        return NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES
+                ? "runs an older Skep version, which reports no usage"
+                : null;
+    }
+
+    private static void writeNode(JsonOut out, NodeResult result) {
+        out.text("ID", result.node().getId());
+        out.text("Name", DisplayFormat.name(result.node()));
+        if (!result.error().isEmpty()) {
+            out.text("Error", result.error());
+            return;
+        }
+        NodeUsage usage = result.usage();
+        out.object("Host", host -> {
+            host.number("CPUs", usage.getCpus());
+            host.ratio("CPU", rounded(usage.getCpu()));
+            host.unsigned("MemoryBytes", usage.getMemoryBytes());
+            host.unsigned("MemoryUsedBytes", usage.getMemoryUsedBytes());
+            host.unsigned("DiskBytes", usage.getDiskBytes());
+            host.unsigned("DiskUsedBytes", usage.getDiskUsedBytes());
+            if (usage.hasTemperatureCelsius()) {
+                host.ratio("Temperature", rounded(usage.getTemperatureCelsius()));
+            }
+        });
+    }
+
+    private static void writeService(JsonOut out, ClusterState visible, Service service, List<TaskUsage> tasks) {
+        out.text("ID", service.getId());
+        out.text("Name", DisplayFormat.serviceName(service));
+        out.number("Tasks", tasks.size());
+        out.number(
+                "Running",
+                visible.tasksOfService(service.getId()).stream()
+                        .filter(task -> task.getStatus().getState() == TaskState.RUNNING
+                                && !TaskStates.isStopped(visible, task))
+                        .count());
+        out.ratio("CPU", rounded(tasks.stream().mapToDouble(TaskUsage::getCpu).sum()));
+        out.unsigned(
+                "MemoryBytes",
+                tasks.stream().mapToLong(TaskUsage::getMemoryBytes).sum());
+    }
+
+    private static void writeTask(JsonOut out, TaskResult result) {
+        out.text("ID", result.task().getId());
+        out.text("ServiceID", result.task().getServiceId());
+        out.text("NodeID", result.task().getNodeId());
+        out.ratio("CPU", rounded(result.usage().getCpu()));
+        out.unsigned("MemoryBytes", result.usage().getMemoryBytes());
+    }
+
+    /** The result is finite, whatever a node has sent. */
+    private static float rounded(double value) {
+        return Math.round(value * 1000) / 1000f;
+    }
+}

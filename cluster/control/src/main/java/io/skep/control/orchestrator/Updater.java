@@ -332,6 +332,7 @@ public final class Updater implements Loop {
         private final List<Instant> pausesUntil = new ArrayList<>();
         private final Set<String> failures = new LinkedHashSet<>();
         private @Nullable Instant lastDone;
+        private boolean hadTurn;
 
         Run(Service service) {
             boolean back = isRollingBack(service);
@@ -453,6 +454,8 @@ public final class Updater implements Loop {
         /** Does what can be done now; returns whether the update is over. */
         boolean advance(Transaction transaction, Instant now, Service service) {
             wake = null;
+            boolean firstTurn = !hadTurn;
+            hadTurn = true;
             if (exceedsFailureRatio()) {
                 applyFailureAction(transaction, now, service);
                 return true;
@@ -480,8 +483,9 @@ public final class Updater implements Loop {
                 return false;
             }
             Instant end = lastDone == null || failureAction == FailureAction.CONTINUE ? now : lastDone.plus(monitor);
-            if (end.isAfter(now)) {
-                wake = end;
+            // The allocator has yet to see the new spec, and may outdate the kept tasks with other ports or addresses.
+            if (end.isAfter(now) || (firstTurn && !attempted.isEmpty())) {
+                wake = end.isAfter(now) ? end : now;
                 return false;
             }
             complete(transaction, now, service.getId());

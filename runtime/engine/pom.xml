@@ -30,6 +30,10 @@
       <artifactId>engine-log</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>yaml</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.avaje</groupId>
       <artifactId>avaje-json-core</artifactId>
     </dependency>

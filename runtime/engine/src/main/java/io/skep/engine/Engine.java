@@ -19,6 +19,8 @@ import io.skep.engine.container.ContainerRecordStore;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
 import io.skep.engine.container.Pipes;
+import io.skep.engine.device.CdiSpecs;
+import io.skep.engine.device.DeviceMonitor;
 import io.skep.engine.gc.DiskCollector;
 import io.skep.engine.gc.EngineGarbage;
 import io.skep.engine.gc.ImageUseTimes;
@@ -127,6 +129,8 @@ public final class Engine implements AutoCloseable {
     private final VolumePlugins volumePlugins =
             new VolumePlugins(VolumePlugins.SOCKETS, VolumePlugins.SPECS, loops, executor);
     private final WriterFences fences;
+    private final CdiSpecs cdi;
+    private final DeviceMonitor devices;
     private final CacheDirectories cacheDirectories;
     private final AtomicReference<LayerCache> layerCache = new AtomicReference<>();
     private volatile @Nullable Connections connections;
@@ -150,6 +154,8 @@ public final class Engine implements AutoCloseable {
                 settings.dataRoot().resolve("engine").resolve("build-folders"),
                 InstantSource.system(),
                 settings.buildCacheBytes());
+        cdi = new CdiSpecs(settings.cdiSpecDirectories());
+        devices = new DeviceMonitor(Path.of("/dev"), cdi);
         requireLinux();
         cgroupParent = CgroupParent.of(settings.cgroupParent());
         fences = new WriterFences(
@@ -197,6 +203,14 @@ public final class Engine implements AutoCloseable {
 
     public NodeConditions conditions() {
         return conditions;
+    }
+
+    public CdiSpecs cdi() {
+        return cdi;
+    }
+
+    public DeviceMonitor devices() {
+        return devices;
     }
 
     private static void requireLinux() {
@@ -319,6 +333,7 @@ public final class Engine implements AutoCloseable {
                 new DockerDataRoot(DockerDataRoot.DEFAULT, root.toAbsolutePath()),
                 usable,
                 host,
+                cdi,
                 cgroupParent.path(),
                 InstantSource.system(),
                 executor,
@@ -553,6 +568,7 @@ public final class Engine implements AutoCloseable {
     /** Releases all resources; containers keep running. */
     @Override
     public void close() {
+        devices.close();
         closeNetworks();
         executor.shutdownNow();
         timer.shutdownNow();

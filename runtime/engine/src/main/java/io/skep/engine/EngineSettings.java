@@ -4,6 +4,7 @@ import io.skep.common.RegistrySettings;
 import io.skep.engine.record.HostConfig;
 import io.skep.network.NetworkSettings;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -22,6 +23,7 @@ import java.util.Optional;
  * @param containers container defaults; Docker's defaults apply to unset fields
  * @param buildCacheBytes size limit of the build cache
  * @param sharedVolumeRoot the directory of shared volumes, on a cluster file system
+ * @param cdiSpecDirectories the directories of CDI specs; a later one takes precedence
  */
 public record EngineSettings(
         Path dataRoot,
@@ -34,7 +36,8 @@ public record EngineSettings(
         NetworkSettings networks,
         HostConfig containers,
         long buildCacheBytes,
-        Optional<Path> sharedVolumeRoot) {
+        Optional<Path> sharedVolumeRoot,
+        List<Path> cdiSpecDirectories) {
     /** Room for what builds keep, unless a user says otherwise. */
     public static final long BUILD_CACHE_BYTES = 10L << 30;
 

@@ -58,7 +58,8 @@ final class EngineTest {
                 NetworkSettings.DEFAULT,
                 HostConfig.getDefaultInstance(),
                 EngineSettings.BUILD_CACHE_BYTES,
-                Optional.empty());
+                Optional.empty(),
+                List.of());
     }
 
     @Test
@@ -101,7 +102,8 @@ final class EngineTest {
                         usual.networks(),
                         usual.containers(),
                         usual.buildCacheBytes(),
-                        usual.sharedVolumeRoot()),
+                        usual.sharedVolumeRoot(),
+                        usual.cdiSpecDirectories()),
                 new NodeConditions(InstantSource.system()))) {
             byte[] root = new Tar()
                     .directory("bin")

@@ -58,7 +58,8 @@ public final class EngineFixture implements AutoCloseable {
                 NetworkSettings.DEFAULT,
                 HostConfig.getDefaultInstance(),
                 EngineSettings.BUILD_CACHE_BYTES,
-                Optional.empty());
+                Optional.empty(),
+                List.of(folder.resolve("cdi")));
     }
 
     public Path socket() {

@@ -57,6 +57,13 @@ enum ConfigKey {
             Type.STRING,
             "DIR",
             "directory on a cluster file system for the volumes labelled io.skep.volume=shared"),
+    CDI_SPEC_DIRS(
+            "cdi-spec-dirs",
+            "",
+            "--cdi-spec-dir",
+            Type.STRINGS,
+            "DIR",
+            "directory of CDI device specs; a later one takes precedence"),
     PIDFILE("pidfile", "-p", "--pidfile", Type.STRING, "FILE", "path of the PID file"),
     LABELS("labels", "", "--label", Type.STRINGS, "KEY=VALUE", "engine label, usable in placement constraints"),
     NODE_GENERIC_RESOURCES(

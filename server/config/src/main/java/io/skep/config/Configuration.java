@@ -126,6 +126,7 @@ public record Configuration(
      * @param containers the default container settings
      * @param buildCacheBytes the size limit of the build cache
      * @param sharedVolumeRoot the directory of shared volumes, on a cluster file system
+     * @param cdiSpecDirectories the directories of CDI specs; a later one takes precedence
      * @param diskGc whether to free disk space automatically; empty to let the data directory decide
      */
     public record Engine(
@@ -139,6 +140,7 @@ public record Configuration(
             HostConfig containers,
             long buildCacheBytes,
             Optional<Path> sharedVolumeRoot,
+            List<Path> cdiSpecDirectories,
             Optional<Boolean> diskGc) {
         public Engine {
             runtimes = Map.copyOf(runtimes);

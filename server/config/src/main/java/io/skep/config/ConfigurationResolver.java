@@ -400,6 +400,7 @@ final class ConfigurationResolver {
                 new ContainerDefaults(this).resolve(),
                 buildCacheBytes(),
                 sharedVolumeRoot(),
+                cdiSpecDirectories(),
                 diskGc());
     }
 
@@ -411,6 +412,19 @@ final class ConfigurationResolver {
     private Optional<Path> sharedVolumeRoot() {
         String root = single(ConfigKey.SHARED_VOLUME_ROOT, "", DEFAULT).text();
         return root.isEmpty() ? Optional.empty() : Optional.of(absolute(ConfigKey.SHARED_VOLUME_ROOT, root));
+    }
+
+    private List<Path> cdiSpecDirectories() {
+        List<RawSetting> written = all(ConfigKey.CDI_SPEC_DIRS);
+        return parsed(
+                ConfigKey.CDI_SPEC_DIRS,
+                written.isEmpty()
+                        ? List.of(new RawSetting("/etc/cdi", DEFAULT), new RawSetting("/var/run/cdi", DEFAULT))
+                        // As in dockerd, an empty name turns CDI off.
+                        : written.stream()
+                                .filter(each -> !each.text().isEmpty())
+                                .toList(),
+                text -> Path.of(text).toAbsolutePath().normalize());
     }
 
     private long buildCacheBytes() {

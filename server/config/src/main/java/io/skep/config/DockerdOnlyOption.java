@@ -83,7 +83,6 @@ record DockerdOnlyOption(@Nullable String key, List<String> flags, Pattern ignor
             ignored("init-path", "init-path", ".*", "Skep uses docker-init, tini or catatonit, whichever is installed"),
             rejected("selinux-enabled", "Skep does not set SELinux labels"),
             rejected("userns-remap", "containers run in the host's user namespace"),
-            rejected("cdi-spec-dir", "cdi-spec-dirs", CONTAINERS),
             rejected("nri-opts", CONTAINERS),
             rejected("cri-containerd", CONTAINERS),
             rejected(

@@ -23,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +53,7 @@ class ConfigurationTest {
               "data-root": "/srv/skep",
               "exec-root": "/run/other",
               "shared-volume-root": "/mnt/pool/skep",
+              "cdi-spec-dirs": ["/opt/cdi"],
               "disk-gc": false,
               "pidfile": "/run/other.pid",
               "labels": ["zone=a", "disk=ssd=fast"],
@@ -215,6 +217,7 @@ class ConfigurationTest {
                             .build(),
                     2L << 30,
                     Optional.of(Path.of("/mnt/pool/skep")),
+                    List.of(Path.of("/opt/cdi")),
                     Optional.of(false)));
 
     private static final HostEnvironment LINUX = new HostEnvironment(Map.of(), false, Path.of("/root"), false);
@@ -262,6 +265,7 @@ class ConfigurationTest {
                                         .build(),
                                 10L << 30,
                                 Optional.empty(),
+                                List.of(Path.of("/etc/cdi"), Path.of("/var/run/cdi")),
                                 Optional.empty())));
     }
 
@@ -270,8 +274,10 @@ class ConfigurationTest {
         assertThat(load("{}").values())
                 .allSatisfy(value -> assertThat(value.sources()).containsExactly(new SettingSource.Default()))
                 .extracting(LoadedConfiguration.Value::key)
-                .containsExactlyElementsOf(
-                        Arrays.stream(ConfigKey.values()).map(key -> key.key).toList());
+                .containsExactlyElementsOf(Arrays.stream(ConfigKey.values())
+                        // One row for each of its two default directories.
+                        .flatMap(key -> Collections.nCopies(key == ConfigKey.CDI_SPEC_DIRS ? 2 : 1, key.key).stream())
+                        .toList());
     }
 
     @Test
@@ -305,6 +311,7 @@ class ConfigurationTest {
                 "--data-root=/srv/skep",
                 "--exec-root=/run/other",
                 "--shared-volume-root=/mnt/pool/skep",
+                "--cdi-spec-dir=/opt/cdi",
                 "--disk-gc=false",
                 "-p",
                 "/run/other.pid",

@@ -20,6 +20,7 @@ final class EngineConfiguration {
                 wanted.networks(),
                 wanted.containers(),
                 wanted.buildCacheBytes(),
-                wanted.sharedVolumeRoot());
+                wanted.sharedVolumeRoot(),
+                wanted.cdiSpecDirectories());
     }
 }

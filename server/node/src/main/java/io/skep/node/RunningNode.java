@@ -46,6 +46,7 @@ import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.NodeDescription;
+import io.skep.wire.NodeDevices;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
@@ -267,6 +268,9 @@ final class RunningNode implements AutoCloseable {
                 random);
         agent = started;
         stopReporting = settings.conditions().listen((_, _) -> started.refreshDescription());
+        if (settings.executor() != null) {
+            settings.executor().setDeviceListener(started::refreshDescription);
+        }
         credentials.watch(changed -> {
             signalManagerChanged();
             wakes.offer(true);
@@ -824,6 +828,7 @@ final class RunningNode implements AutoCloseable {
                         LanAddresses.onSameInterface(location.advertise().host()).stream()
                                 .map(Subnet::text)
                                 .toList())
+                .setDevices(executor == null ? NodeDevices.getDefaultInstance() : executor.devices())
                 .setAnswersNames(settings.lanNames() != null)
                 .build();
     }

@@ -14,6 +14,8 @@ import io.skep.engine.Engine;
 import io.skep.engine.EngineEvents;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
+import io.skep.engine.device.DeviceInventory;
+import io.skep.engine.device.DeviceMonitor;
 import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.ContainerStatus;
@@ -23,6 +25,7 @@ import io.skep.image.ImagePeers;
 import io.skep.network.Networks;
 import io.skep.wire.Config;
 import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.NodeDevices;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.Secret;
 import io.skep.wire.Task;
@@ -57,6 +60,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final NodeNetworkConfigurer networkConfigurer;
     private final TaskImages images;
     private final Supplier<List<String>> volumeDrivers;
+    private final DeviceMonitor devices;
     private final Consumer<ImagePeers> peers;
     private final Supplier<TaskNode> node;
     private final TaskFiles files;
@@ -93,6 +97,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 engine.events(),
                 pull(engine),
                 engine::volumeDrivers,
+                engine.devices(),
                 engine::setImagePeers,
                 node,
                 filesFolder);
@@ -120,6 +125,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             EngineEvents events,
             TaskImages images,
             Supplier<List<String>> volumeDrivers,
+            DeviceMonitor devices,
             Consumer<ImagePeers> peers,
             Supplier<TaskNode> node,
             Path filesFolder) {
@@ -132,6 +138,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.volumeOperator = new EngineVolumeOperator(containers, volumes, this.volumes, volumeJobs);
         this.images = images;
         this.volumeDrivers = volumeDrivers;
+        this.devices = devices;
         this.peers = peers;
         this.node = node;
         this.files = new TaskFiles(filesFolder);
@@ -168,6 +175,21 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             drivers.add(driver(SharedVolumeTerms.ROOT_PLUGIN_TYPE, fileSystemId));
         }
         return drivers;
+    }
+
+    @Override
+    public NodeDevices devices() {
+        DeviceInventory inventory = devices.inventory();
+        return NodeDevices.newBuilder()
+                .addAllNames(inventory.names())
+                .addAllUnlisted(inventory.unlisted())
+                .setGpus(inventory.gpus())
+                .build();
+    }
+
+    @Override
+    public void setDeviceListener(Runnable listener) {
+        devices.setListener(listener);
     }
 
     private static PluginDescription driver(String type, String name) {

@@ -10,6 +10,8 @@ import io.skep.agent.task.TaskManager;
 import io.skep.common.EngineException;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.TestEngine;
+import io.skep.engine.device.CdiSpecs;
+import io.skep.engine.device.DeviceMonitor;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.network.NetworkSettings;
 import io.skep.network.Networks;
@@ -95,6 +97,7 @@ final class EngineExecutorTest {
                     engine.listeners,
                     this::pull,
                     () -> List.of("local"),
+                    new DeviceMonitor(engine.fixture.directory, new CdiSpecs(List.of())),
                     peers -> {},
                     () -> NODE,
                     files());

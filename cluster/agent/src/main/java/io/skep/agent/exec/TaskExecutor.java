@@ -3,6 +3,7 @@ package io.skep.agent.exec;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.wire.Config;
 import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.NodeDevices;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.Secret;
 import io.skep.wire.Task;
@@ -21,6 +22,14 @@ public interface TaskExecutor {
 
     /** Returns the log, network and volume drivers available to tasks. */
     List<PluginDescription> drivers();
+
+    /** Returns the devices that tasks can use. */
+    default NodeDevices devices() {
+        return NodeDevices.getDefaultInstance();
+    }
+
+    /** Sets the one listener that is called, on any thread, when {@link #devices} has changed. */
+    default void setDeviceListener(Runnable listener) {}
 
     /**
      * Sets this node's addresses and its access to managers; called again when the addresses change. The node joins no

@@ -3,6 +3,7 @@ package io.skep.engine.container;
 import io.skep.common.EngineEvent;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.LayerStore;
+import io.skep.engine.device.CdiSpecs;
 import io.skep.engine.runtime.HostFeatures;
 import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
@@ -37,6 +38,7 @@ public record ContainerContext(
         DockerDataRoot dockerDataRoot,
         Runtimes runtimes,
         HostFeatures host,
+        CdiSpecs cdi,
         String cgroupParent,
         InstantSource clock,
         ExecutorService executor,

@@ -8,6 +8,7 @@ import io.skep.containerd.ContainerdTasks;
 import io.skep.containerd.containers.UpdateContainerRequest;
 import io.skep.containerd.tasktypes.Status;
 import io.skep.containerd.types.Mount;
+import io.skep.engine.device.CdiEdits;
 import io.skep.engine.file.ContainerUser;
 import io.skep.engine.file.LayeredFileReader;
 import io.skep.engine.record.Config;
@@ -74,8 +75,23 @@ final class RunLauncher {
                 .toList()
                 .forEach(mounts::add);
         List<Mount> rootfs = context.layers().verifiedMounts(record.getId());
-        RuntimeEnvironment environment =
-                runtimeEnvironment(record, record.getConfig().getUser(), network.namespace(), mounts, rootfs);
+        HostConfig host = record.getHostConfig();
+        ContainerUser user = user(record, record.getConfig().getUser(), rootfs);
+        CdiEdits cdi = context.cdi().resolve(host.getResources().getDeviceRequestsList());
+        RuntimeEnvironment environment = new RuntimeEnvironment(
+                record.getId(),
+                user.uid(),
+                user.gid(),
+                user.groups(),
+                network.namespace(),
+                cgroupPath(record),
+                context.host().unifiedCgroups(),
+                mounts,
+                context.host().capabilities(),
+                joinedNamespaces(host),
+                Devices.of(host, cdi, user.uid(), user.gid()),
+                cdi,
+                host.getInit() ? context.host().requireInit() : "");
         AppArmor.OF_HOST.require(SecurityOptions.of(record.getHostConfig()).apparmor());
         updateSpecification(record, environment);
         return new Prepared(rootfs, environment);
@@ -131,29 +147,42 @@ final class RunLauncher {
         if (!requested.getWorkingDir().isEmpty()) {
             config.setWorkingDir(requested.getWorkingDir());
         }
-        String user = requested.getUser().isEmpty() ? record.getConfig().getUser() : requested.getUser();
-        RuntimeEnvironment environment =
-                runtimeEnvironment(record, user, "", List.of(), context.layers().mounts(record.getId()));
+        ContainerUser user = user(
+                record,
+                requested.getUser().isEmpty() ? record.getConfig().getUser() : requested.getUser(),
+                context.layers().mounts(record.getId()));
+        // The process joins the container as it is, so it must start even if a device was unplugged since.
+        RuntimeEnvironment environment = new RuntimeEnvironment(
+                record.getId(),
+                user.uid(),
+                user.gid(),
+                user.groups(),
+                "",
+                cgroupPath(record),
+                context.host().unifiedCgroups(),
+                List.of(),
+                context.host().capabilities(),
+                Map.of(),
+                List.of(),
+                cdiGroups(record),
+                "");
         return OciSpecification.process(config.build(), record.getHostConfig(), environment, requested.getPrivileged());
     }
 
-    private RuntimeEnvironment runtimeEnvironment(
-            ContainerRecord record, String user, String networkNamespace, List<OciMount> mounts, List<Mount> rootfs) {
-        HostConfig host = record.getHostConfig();
-        ContainerUser resolvedUser = ContainerUser.find(user, host.getGroupAddList(), new LayeredFileReader(rootfs));
-        return new RuntimeEnvironment(
-                record.getId(),
-                resolvedUser.uid(),
-                resolvedUser.gid(),
-                resolvedUser.groups(),
-                networkNamespace,
-                cgroupPath(record),
-                context.host().unifiedCgroups(),
-                mounts,
-                context.host().capabilities(),
-                joinedNamespaces(host),
-                Devices.of(host),
-                host.getInit() ? context.host().requireInit() : "");
+    /** As in Docker, an exec process gets the groups of CDI devices, but not their variables. */
+    private CdiEdits cdiGroups(ContainerRecord record) {
+        try {
+            CdiEdits all =
+                    context.cdi().resolve(record.getHostConfig().getResources().getDeviceRequestsList());
+            return new CdiEdits(List.of(), List.of(), List.of(), List.of(), all.groups());
+        } catch (EngineException e) {
+            LOG.debug("container {}: exec without the groups of its CDI devices: {}", record.getName(), e.text());
+            return CdiEdits.NONE;
+        }
+    }
+
+    private static ContainerUser user(ContainerRecord record, String name, List<Mount> rootfs) {
+        return ContainerUser.find(name, record.getHostConfig().getGroupAddList(), new LayeredFileReader(rootfs));
     }
 
     String cgroupPath(ContainerRecord record) {

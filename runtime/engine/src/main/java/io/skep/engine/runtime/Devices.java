@@ -1,6 +1,7 @@
 package io.skep.engine.runtime;
 
 import io.skep.common.EngineException;
+import io.skep.engine.device.CdiEdits;
 import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.DeviceMapping;
 import io.skep.engine.record.HostConfig;
@@ -11,7 +12,10 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,6 +28,7 @@ public final class Devices {
     private static final Pattern RULE = Pattern.compile("([acb]) ([0-9]+|\\*):([0-9]+|\\*) ([rwm]{1,3})");
     private static final int CHARACTER_DEVICE = 0020000;
     private static final int BLOCK_DEVICE = 0060000;
+    private static final long CDI_MODE_DEFAULT = 0666;
 
     private Devices() {}
 
@@ -56,8 +61,12 @@ public final class Devices {
         }
     }
 
-    /** Returns the devices that a container gets beside those that every container has. */
-    public static List<Device> of(HostConfig host) {
+    /**
+     * Returns the devices that a container gets beside those that every container has.
+     *
+     * @param uid the container's user, who owns CDI devices that name no owner
+     */
+    public static List<Device> of(HostConfig host, CdiEdits cdi, long uid, long gid) {
         List<Device> all = new ArrayList<>();
         if (host.getPrivileged()) {
             try {
@@ -87,7 +96,55 @@ public final class Devices {
                         + (e instanceof NoSuchFileException ? "no such file or directory" : e.getMessage()));
             }
         }
-        return all;
+        for (CdiEdits.DeviceNode node : cdi.nodes()) {
+            all.add(of(node, uid, gid));
+        }
+        // The runtime creates only the first node for a path, and the most specific request comes last.
+        Map<String, Device> byPath = new LinkedHashMap<>();
+        all.forEach(device -> byPath.put(device.path(), device));
+        return List.copyOf(byPath.values());
+    }
+
+    private static Device of(CdiEdits.DeviceNode node, long uid, long gid) {
+        boolean block = node.type().equals("b");
+        long major = node.major();
+        long minor = node.minor();
+        if (node.type().isEmpty() || major == 0) {
+            TreeArchive.Status status = hostNode(node);
+            block = status.kind() == BLOCK_DEVICE;
+            if (major == 0) {
+                major = status.major();
+                minor = status.minor();
+            }
+        }
+        return new Device(
+                node.path(),
+                block,
+                major,
+                minor,
+                (int) (Objects.requireNonNullElse(node.mode(), CDI_MODE_DEFAULT) & 0777),
+                Objects.requireNonNullElse(node.uid(), uid),
+                Objects.requireNonNullElse(node.gid(), gid),
+                node.permissions());
+    }
+
+    private static TreeArchive.Status hostNode(CdiEdits.DeviceNode node) {
+        try {
+            TreeArchive.Status status = TreeArchive.Status.of(Path.of(node.hostPath()));
+            String type = status.kind() == BLOCK_DEVICE ? "b" : status.kind() == CHARACTER_DEVICE ? "c" : "";
+            if (type.isEmpty()) {
+                throw new IOException("not a device node");
+            }
+            if (!node.type().isEmpty() && !node.type().equals(type)) {
+                throw new IOException("the spec says type " + node.type() + ", but the host's node has type " + type);
+            }
+            return status;
+        } catch (IOException e) {
+            throw EngineException.internal(
+                    "CDI device injection failed: failed to stat CDI host device \"" + node.hostPath() + "\": "
+                            + (e instanceof NoSuchFileException ? "no such file or directory" : e.getMessage()),
+                    e);
+        }
     }
 
     private static void collect(Path folder, String target, String access, List<Device> all) throws IOException {

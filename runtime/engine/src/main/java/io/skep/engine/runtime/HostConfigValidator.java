@@ -118,16 +118,6 @@ public final class HostConfigValidator {
         rejectIf(requested.getCpuPercent() != 0, "CpuPercent", "Windows only, use NanoCpus");
         rejectIf(requested.getIoMaximumIops() != 0, "IOMaximumIOps", "Windows only, use BlkioDeviceReadIOps");
         rejectIf(requested.getIoMaximumBandwidth() != 0, "IOMaximumBandwidth", "Windows only, use BlkioDeviceReadBps");
-        if (requested.getDeviceRequestsCount() > 0) {
-            throw EngineException.invalid("could not select device driver \""
-                    + requested.getDeviceRequests(0).getDriver() + "\" with capabilities: "
-                    + requested.getDeviceRequests(0).getCapabilitiesList().stream()
-                            .map(each -> "[" + String.join(" ", each.getValuesList()) + "]")
-                            .toList()
-                            .toString()
-                            .replace(", ", " ")
-                    + ": DeviceRequests are not supported");
-        }
         requested.getDeviceCgroupRulesList().forEach(Devices.Rule::of);
         requested.getUlimitsList().forEach(limit -> {
             if (limit.getSoft() > limit.getHard() && limit.getHard() >= 0) {

@@ -7,6 +7,7 @@ import io.avaje.json.stream.JsonStream;
 import io.skep.common.Capabilities;
 import io.skep.common.EnvironmentVariables;
 import io.skep.common.OciMount;
+import io.skep.engine.device.CdiEdits;
 import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.HostConfig;
@@ -20,7 +21,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -96,6 +99,7 @@ public final class OciSpecification {
      * @param capabilities bit set of the capabilities that the engine can grant
      * @param joinedNamespaces paths of other containers' namespaces to join, by type
      * @param devices devices in addition to the defaults
+     * @param cdi the variables, groups, mounts and hooks of CDI devices
      * @param init path of the init binary, or empty to run the container's command as pid 1
      */
     public record RuntimeEnvironment(
@@ -110,6 +114,7 @@ public final class OciSpecification {
             long capabilities,
             Map<String, String> joinedNamespaces,
             List<Device> devices,
+            CdiEdits cdi,
             String init) {
         public RuntimeEnvironment {
             joinedNamespaces = Map.copyOf(joinedNamespaces);
@@ -135,6 +140,9 @@ public final class OciSpecification {
                     config.getHostname().isEmpty() ? shortId(runtimeEnvironment.id()) : config.getHostname());
         }
         all.put("mounts", mounts(host, runtimeEnvironment));
+        if (!runtimeEnvironment.cdi().hooks().isEmpty()) {
+            all.put("hooks", hooks(runtimeEnvironment.cdi().hooks()));
+        }
         all.put("annotations", host.getAnnotationsMap());
         all.put("linux", linux(config, host, runtimeEnvironment));
         return any(SPECIFICATION_TYPE, all);
@@ -150,6 +158,19 @@ public final class OciSpecification {
             Config config, HostConfig host, RuntimeEnvironment runtimeEnvironment, boolean privileged) {
         HostConfig requested = privileged ? host.toBuilder().setPrivileged(true).build() : host;
         return any(PROCESS_TYPE, process(config, requested, runtimeEnvironment, ""));
+    }
+
+    private static Map<String, List<Object>> hooks(List<CdiEdits.Hook> hooks) {
+        Map<String, List<Object>> byStage = new LinkedHashMap<>();
+        for (CdiEdits.Hook hook : hooks) {
+            Map<String, Object> one = new LinkedHashMap<>();
+            one.put("path", hook.path());
+            one.put("args", hook.args().isEmpty() ? List.of(hook.path()) : hook.args());
+            one.put("env", hook.environment());
+            putPositive(one, "timeout", hook.timeoutSeconds());
+            byStage.computeIfAbsent(hook.stage(), _ -> new ArrayList<>()).add(one);
+        }
+        return byStage;
     }
 
     private static String shortId(String id) {
@@ -176,7 +197,9 @@ public final class OciSpecification {
         Map<String, Object> user = new LinkedHashMap<>();
         user.put("uid", runtimeEnvironment.uid());
         user.put("gid", runtimeEnvironment.gid());
-        user.put("additionalGids", runtimeEnvironment.groups());
+        Set<Long> groups = new LinkedHashSet<>(runtimeEnvironment.groups());
+        groups.addAll(runtimeEnvironment.cdi().groups());
+        user.put("additionalGids", groups);
 
         Collection<String> granted = capabilities(host, runtimeEnvironment.capabilities());
         Map<String, Object> capabilities = new LinkedHashMap<>();
@@ -190,7 +213,11 @@ public final class OciSpecification {
         process.put("terminal", config.getTty());
         process.put("user", user);
         process.put("args", args);
-        process.put("env", EnvironmentVariables.merge(environment, config.getEnvList()));
+        process.put(
+                "env",
+                EnvironmentVariables.merge(
+                        EnvironmentVariables.merge(environment, config.getEnvList()),
+                        runtimeEnvironment.cdi().environment()));
         process.put("cwd", config.getWorkingDir().isEmpty() ? "/" : config.getWorkingDir());
         process.put("capabilities", capabilities);
         SecurityOptions security = SecurityOptions.of(host);
@@ -279,6 +306,15 @@ public final class OciSpecification {
         for (OciMount mounted : runtimeEnvironment.mounts()) {
             all.removeIf(each -> each.destination().equals(mounted.destination()));
             all.add(mounted);
+        }
+        if (!runtimeEnvironment.cdi().mounts().isEmpty()) {
+            for (OciMount mounted : runtimeEnvironment.cdi().mounts()) {
+                all.removeIf(each -> each.destination().equals(mounted.destination()));
+                all.add(mounted);
+            }
+            // A mount must not hide a deeper one.
+            all.sort(Comparator.comparingLong(
+                    each -> each.destination().chars().filter(c -> c == '/').count()));
         }
         List<Map<String, Object>> list = new ArrayList<>();
         for (OciMount mounted : all) {

@@ -20,6 +20,7 @@ import io.skep.containerd.tasks.WaitRequest;
 import io.skep.containerd.tasks.WaitResponse;
 import io.skep.containerd.types.Descriptor;
 import io.skep.containerd.types.Mount;
+import io.skep.engine.device.CdiEdits;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.runtime.OciSpecification;
@@ -119,6 +120,7 @@ final class ContainerdRunTest {
                         -1,
                         Map.of(),
                         List.of(),
+                        CdiEdits.NONE,
                         ""));
         fixture.containerd
                 .containers()

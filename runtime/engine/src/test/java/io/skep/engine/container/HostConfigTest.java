@@ -5,16 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.skep.common.EngineException;
+import io.skep.engine.device.CdiEdits;
 import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.DeviceMapping;
-import io.skep.engine.record.DeviceRequest;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.LogConfig;
 import io.skep.engine.record.Mount;
 import io.skep.engine.record.Resources;
-import io.skep.engine.record.StringList;
 import io.skep.engine.record.ThrottleDevice;
 import io.skep.engine.record.Ulimit;
 import io.skep.engine.runtime.AppArmor;
@@ -97,6 +96,7 @@ final class HostConfigTest {
             "CpusetMems",
             "Devices",
             "DeviceCgroupRules",
+            "DeviceRequests",
             "MemoryReservation",
             "MemorySwap",
             "MemorySwappiness",
@@ -117,12 +117,6 @@ final class HostConfigTest {
             Map.entry("StorageOpt", host -> host.putStorageOpt("size", "1G")),
             Map.entry("UsernsMode", host -> host.setUsernsMode("private")),
             Map.entry("Isolation", host -> host.setIsolation("hyperv")),
-            Map.entry(
-                    "DeviceRequests",
-                    host -> resources(host)
-                            .addDeviceRequests(DeviceRequest.newBuilder()
-                                    .setCount(-1)
-                                    .addCapabilities(StringList.newBuilder().addValues("gpu")))),
             Map.entry("KernelMemoryTCP", host -> resources(host).setKernelMemoryTcp(1 << 30)),
             Map.entry("CpuCount", host -> resources(host).setCpuCount(1)),
             Map.entry("CpuPercent", host -> resources(host).setCpuPercent(1)),
@@ -465,7 +459,7 @@ final class HostConfigTest {
     void hidesHostCgroupsWhereSupported() {
         for (boolean unified : List.of(true, false)) {
             OciSpecification.RuntimeEnvironment around = new OciSpecification.RuntimeEnvironment(
-                    "x", 0, 0, List.of(), "", "/skep/x", unified, List.of(), 0, Map.of(), List.of(), "");
+                    "x", 0, 0, List.of(), "", "/skep/x", unified, List.of(), 0, Map.of(), List.of(), CdiEdits.NONE, "");
             for (boolean privileged : List.of(true, false)) {
                 HostConfig asked = host().setPrivileged(privileged).build();
                 assertThat(OciSpecification.of(Config.getDefaultInstance(), asked, around)

@@ -11,6 +11,7 @@ import io.skep.containerd.Lease;
 import io.skep.containerd.Tar;
 import io.skep.containerd.types.Descriptor;
 import io.skep.engine.EngineEvents;
+import io.skep.engine.device.CdiSpecs;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.log.LogLine;
 import io.skep.engine.log.LogOptions;
@@ -126,6 +127,7 @@ public final class TestEngine implements AutoCloseable {
                     new DockerDataRoot(fixture.directory.resolve("docker"), fixture.directory),
                     runtimes.checkedAgainst(host),
                     host,
+                    new CdiSpecs(List.of(fixture.directory.resolve("cdi"))),
                     "/skep-test",
                     InstantSource.system(),
                     executor,

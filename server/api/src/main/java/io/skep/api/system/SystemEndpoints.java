@@ -20,6 +20,7 @@ import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
 import io.skep.wire.Peer;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -205,7 +206,7 @@ public final class SystemEndpoints {
         if (described != null && !version.before(1, 49)) {
             out.object("FirewallBackend", firewall -> firewall.text("Driver", "nftables"));
         }
-        out.nullField("CDISpecDirs");
+        cdi(out, version);
         if (described != null) {
             out.object("Containerd", containerd -> {
                 containerd.text("Address", described.containerdAddress());
@@ -216,6 +217,23 @@ public final class SystemEndpoints {
             });
         }
         out.textsOrNull("Warnings", warnings);
+    }
+
+    private void cdi(JsonOut out, ApiVersion version) {
+        Engine engine = engineProvider.engineOrNull();
+        if (engine == null) {
+            out.nullField("CDISpecDirs");
+            return;
+        }
+        out.texts(
+                "CDISpecDirs",
+                engine.cdi().directories().stream().map(Path::toString).toList());
+        if (!version.before(1, 50)) {
+            out.arrayOrOmit("DiscoveredDevices", engine.cdi().names(), (device, name) -> {
+                device.text("Source", "cdi");
+                device.text("ID", name);
+            });
+        }
     }
 
     private static void registries(JsonOut out, RegistrySettings settings) {

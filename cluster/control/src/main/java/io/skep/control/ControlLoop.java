@@ -14,7 +14,9 @@ import io.skep.control.orchestrator.JobOrchestrator;
 import io.skep.control.orchestrator.RemovedServiceCleaner;
 import io.skep.control.orchestrator.ReplicatedOrchestrator;
 import io.skep.control.orchestrator.RestartSupervisor;
+import io.skep.control.orchestrator.ScheduleSupervisor;
 import io.skep.control.orchestrator.Slots;
+import io.skep.control.orchestrator.StartOrder;
 import io.skep.control.orchestrator.TaskReaper;
 import io.skep.control.orchestrator.TaskReplacer;
 import io.skep.control.orchestrator.Updater;
@@ -112,7 +114,7 @@ public final class ControlLoop {
         this.handler = withSurveys(new CommandHandler(ids, liveness, members), pinner);
         List<Loop> all = new ArrayList<>();
         all.add(liveness);
-        all.addAll(taskLoops(state, now, ids, pinner));
+        all.addAll(taskLoops(state, now, ids, pinner, liveness));
         all.add(new NetworkKeyRotator(now, ids));
         all.add(new RootCaRotator(ids));
         // After the task loops, so that it sees the images of the tasks that this step creates.
@@ -132,7 +134,8 @@ public final class ControlLoop {
     }
 
     /** Returns the loops that make, place, update and remove tasks, in the order of their turns. */
-    static List<Loop> taskLoops(ClusterState state, Instant now, IdSource ids, VolumePinner pinner) {
+    static List<Loop> taskLoops(
+            ClusterState state, Instant now, IdSource ids, VolumePinner pinner, NodeLiveness liveness) {
         Slots slots = new Slots(state, ids);
         RestartSupervisor restarts = new RestartSupervisor(state, slots);
         Updater updater = new Updater(state, slots, restarts);
@@ -148,6 +151,8 @@ public final class ControlLoop {
                 new ReplicatedOrchestrator(state, slots, restarts, updater),
                 new GlobalOrchestrator(state, slots, restarts, updater),
                 new JobOrchestrator(state, slots, restarts),
+                // Right after the job orchestrator, so that a run is not over while a task is about to be restarted.
+                new ScheduleSupervisor(state, liveness),
                 // Before the updater, which must not stop a task in favour of one that is about to be evicted.
                 new ConstraintEnforcer(state),
                 updater,
@@ -156,6 +161,8 @@ public final class ControlLoop {
                 pinner,
                 new VolumeEnforcer(state, new TaskReplacer(slots)),
                 new Allocator(state),
+                // Right before the scheduler, which must act on what holds now.
+                new StartOrder(state, liveness),
                 new Scheduler(state, now),
                 new TaskReaper(state, slots, restarts));
     }
@@ -165,14 +172,21 @@ public final class ControlLoop {
         this.loops = List.copyOf(loops);
     }
 
+    /** Runs a step whose wall clock shows the time of the step. */
+    public Step step(Transaction transaction, Instant now, List<Command> commands) {
+        return step(transaction, now, now, commands);
+    }
+
     /**
      * Runs the commands and all control loops.
      *
      * @param transaction on the newest state, that of the transaction of the previous step; changes go into it. Changes
      *     that it already holds are taken into account
      * @param now the time of the step; never before that of the step before
+     * @param wallClock the leader's clock, for schedules
      */
-    public Step step(Transaction transaction, Instant now, List<Command> commands) {
+    public Step step(Transaction transaction, Instant now, Instant wallClock, List<Command> commands) {
+        loops.forEach(loop -> loop.setWallClock(wallClock));
         List<Outcome> outcomes = new ArrayList<>(commands.size());
         for (Command command : commands) {
             outcomes.add(run(transaction, now, command));

@@ -1,5 +1,6 @@
 package io.skep.control;
 
+import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -47,7 +48,11 @@ final class ControlLoopBenchmark {
                     throw new IllegalArgumentException("no commands here");
                 },
                 ControlLoop.taskLoops(
-                        state, now, ControlFixtures.ids(1), new VolumePinner(state, ControlFixtures.ids(2))));
+                        state,
+                        now,
+                        ControlFixtures.ids(1),
+                        new VolumePinner(state, ControlFixtures.ids(2)),
+                        new NodeLiveness(state, now)));
     }
 
     private void run(int services, int replicas) {

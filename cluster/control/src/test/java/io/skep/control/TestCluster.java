@@ -43,6 +43,9 @@ public final class TestCluster {
     /** Checked after every step. */
     public Consumer<ClusterState> invariant = state -> {};
 
+    /** How far the leader's wall clock is ahead of the time of its steps. */
+    public Duration clockError = Duration.ZERO;
+
     private final IdSource ids;
     private ControlLoop loop;
     private @Nullable Instant nextWake;
@@ -56,10 +59,10 @@ public final class TestCluster {
 
     private ControlLoop newLeader() {
         VolumePinner pinner = new VolumePinner(world.state(), ids);
+        NodeLiveness liveness = new NodeLiveness(world.state(), world.now());
         return new ControlLoop(
-                ControlLoop.withSurveys(
-                        new CommandHandler(ids, new NodeLiveness(world.state(), world.now()), List::of), pinner),
-                ControlLoop.taskLoops(world.state(), world.now(), ids, pinner));
+                ControlLoop.withSurveys(new CommandHandler(ids, liveness, List::of), pinner),
+                ControlLoop.taskLoops(world.state(), world.now(), ids, pinner, liveness));
     }
 
     /** Replaces the leader: another one has to go on from the state alone. */
@@ -76,7 +79,8 @@ public final class TestCluster {
     public void change(Consumer<Transaction> changes) {
         Transaction transaction = world.begin();
         changes.accept(transaction);
-        nextWake = loop.step(transaction, world.now(), List.of()).nextWake();
+        nextWake = loop.step(transaction, world.now(), world.now().plus(clockError), List.of())
+                .nextWake();
         if (!transaction.isEmpty()) {
             world.commit(transaction);
         }
@@ -91,7 +95,8 @@ public final class TestCluster {
     /** Runs a command of a user; returns why it was rejected, or null. */
     public @Nullable String rejection(Command.Builder command) {
         Transaction transaction = world.begin();
-        ControlLoop.Step step = loop.step(transaction, world.now(), List.of(command.build()));
+        ControlLoop.Step step =
+                loop.step(transaction, world.now(), world.now().plus(clockError), List.of(command.build()));
         nextWake = step.nextWake();
         if (!transaction.isEmpty()) {
             world.commit(transaction);

@@ -138,6 +138,9 @@ final class TaskDecoder {
         if (rest.getVolumesCount() > 0) {
             task.clearVolumes().addAllVolumes(rest.getVolumesList());
         }
+        if (rest.getHeld()) {
+            task.setHeld(true);
+        }
         if (rest.getVolumeClaimsCount() > 0) {
             task.clearVolumeClaims().addAllVolumeClaims(rest.getVolumeClaimsList());
         }

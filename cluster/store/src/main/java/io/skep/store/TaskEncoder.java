@@ -203,6 +203,11 @@ final class TaskEncoder {
                 change.getRestBuilder().addAllVolumes(after.getVolumesList());
             }
         }
+        if (after.getHeld() && !before.getHeld()) {
+            change.getRestBuilder().setHeld(true);
+        } else if (before.getHeld() && !after.getHeld()) {
+            change.addCleared(Task.HELD_FIELD_NUMBER);
+        }
         if (!after.getVolumeClaimsList().equals(before.getVolumeClaimsList())) {
             if (after.getVolumeClaimsCount() == 0) {
                 change.addCleared(Task.VOLUME_CLAIMS_FIELD_NUMBER);

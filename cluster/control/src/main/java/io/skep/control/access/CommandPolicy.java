@@ -66,6 +66,7 @@ public final class CommandPolicy {
             case UPDATE_SERVICE -> update(command.getUpdateService());
             case REMOVE_SERVICE ->
                 checkExisting(Kind.SERVICE, command.getRemoveService().getServiceId(), this::annotations);
+            case RUN_JOB -> run(command.getRunJob().getServiceId());
             case CREATE_SECRET -> create(command.getCreateSecret().getSpec());
             case UPDATE_SECRET ->
                 checkUpdate(
@@ -169,6 +170,15 @@ public final class CommandPolicy {
         return outside != null || service == null
                 ? outside
                 : deniedSpec("service", spec.getAnnotations(), limits.denial(spec, service));
+    }
+
+    /** An operator may run the jobs that it could deploy. */
+    private @Nullable Denial run(String serviceId) {
+        Denial outside = checkExisting(Kind.SERVICE, serviceId, this::annotations);
+        Service job = state.services().get(serviceId);
+        return outside != null || job == null
+                ? outside
+                : deniedSpec("service", annotations(job), limits.denial(job.getSpec(), job));
     }
 
     /** Returns why an object with these names and labels may not be made, or null. */

@@ -148,6 +148,7 @@ final class ServicePolicy {
                 each(container.getUlimitsList(), limit -> UlimitPolicy.denial(rights, limit, had.getUlimitsList())),
                 each(spec.getNetworksList(), this::network),
                 each(spec.getEndpoint().getPortsList(), port -> hadPorts.contains(port) ? null : port(port)),
+                DependencyPolicy.denial(state, rights, spec, current),
                 names.takeoverDenial(spec, before));
     }
 

@@ -7,6 +7,7 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
@@ -57,6 +58,9 @@ public final class NodeLiveness implements Loop {
     static final int STALLED_PERIODS = 2;
     public static final Duration HEARTBEAT_PERIOD_DEFAULT = Duration.ofSeconds(5);
     static final Duration ORPHANED_AFTER = Duration.ofHours(24);
+    /** How long a node that does not list its unconfirmed tasks gets to report those that ended while it was off. */
+    static final Duration REPORTED_AFTER = Duration.ofSeconds(5);
+
     private static final String DOWN_MESSAGE = "heartbeat failure";
     private static final String UNKNOWN_MESSAGE = "no manager has a session with the node";
 
@@ -83,6 +87,9 @@ public final class NodeLiveness implements Loop {
 
     /** Nodes whose tasks are not given up yet; the one that is down longest comes first. */
     private final Map<String, Instant> downSince = new LinkedHashMap<>();
+
+    /** For each node that is not down and that this leader has heard from: its last registration or first report. */
+    private final Map<String, Instant> connectedAt = new HashMap<>();
 
     private final List<String> justDown = new ArrayList<>();
     private Duration heartbeatPeriod = HEARTBEAT_PERIOD_DEFAULT;
@@ -113,6 +120,22 @@ public final class NodeLiveness implements Loop {
     /** Takes note of a new session. */
     public void registered(Node node, String managerId, Instant now) {
         recordLease(node.getId(), managerId, newLease(now, gracePeriods(node)));
+        connectedAt.put(node.getId(), now);
+    }
+
+    /**
+     * Returns whether the stored status of an assigned task is known to be true now. After a power cut the state says
+     * that all tasks run, until their nodes are back and have looked at their containers.
+     */
+    public boolean isStatusCurrent(ClusterState state, Task task, Instant now) {
+        Node node = state.nodes().get(task.getNodeId());
+        Instant connected = connectedAt.get(task.getNodeId());
+        if (node == null || connected == null || node.getStatus().getState() != NodeStatus.State.READY) {
+            return false;
+        }
+        return NodeCapabilities.featureLevel(node) >= FeatureLevel.VOLUMES
+                ? !node.getDescription().getUnconfirmedTasksList().contains(task.getId())
+                : !now.isBefore(connected.plus(REPORTED_AFTER));
     }
 
     /** Takes the report of a manager; nodes that are lost or back change in the transaction. */
@@ -124,6 +147,7 @@ public final class NodeLiveness implements Loop {
                 continue;
             }
             recordLease(id, manager, newLease(now, gracePeriods(node)));
+            connectedAt.putIfAbsent(id, now);
             if (node.getStatus().getState() != NodeStatus.State.READY) {
                 setState(transaction, node, NodeStatus.State.READY, Nodes.withoutExecutor(node));
             }
@@ -155,6 +179,7 @@ public final class NodeLiveness implements Loop {
         Node after = node.after();
         if (after == null) {
             leases.remove(node.id());
+            connectedAt.remove(node.id());
         }
         if (after != null && isDown(after)) {
             if (!downSince.containsKey(node.id())) {
@@ -240,6 +265,7 @@ public final class NodeLiveness implements Loop {
 
     private void markDown(Transaction transaction, String id) {
         leases.remove(id);
+        connectedAt.remove(id);
         Node node = transaction.state().nodes().get(id);
         if (node != null && !isDown(node)) {
             setState(transaction, node, NodeStatus.State.DOWN, DOWN_MESSAGE);

@@ -65,6 +65,7 @@ public final class CommandHandler {
             case CREATE_SERVICE -> services.create(transaction, now, command.getCreateService());
             case UPDATE_SERVICE -> services.update(transaction, now, command.getUpdateService());
             case REMOVE_SERVICE -> services.remove(transaction, command.getRemoveService());
+            case RUN_JOB -> JobCommands.run(transaction, now, command.getRunJob());
             case UPDATE_NODE -> nodes.update(transaction, command.getUpdateNode());
             case REMOVE_NODE -> nodes.remove(transaction, now, command.getRemoveNode());
             case UPDATE_CLUSTER -> cluster.update(transaction, command.getUpdateCluster());

@@ -1,5 +1,7 @@
 package io.skep.control.command;
 
+import io.skep.control.dependency.Dependency;
+import io.skep.control.job.JobSchedule;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DisplayFormat;
@@ -20,6 +22,7 @@ import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateRegistry;
+import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeSettings;
 import java.util.List;
@@ -130,11 +133,12 @@ public final class FeatureGate {
                         ? null
                         : new Feature("a backup repository", FeatureLevel.VOLUMES);
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
+            case RUN_JOB -> new Feature("skep job run", FeatureLevel.VOLUMES);
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null);
             case UPDATE_SERVICE ->
                 of(
-                        command.getUpdateService().getSpec(),
+                        command.getUpdateService(),
                         state.services().get(command.getUpdateService().getServiceId()));
             case REMOVE_SERVICE,
                     REPORT_VOLUME,
@@ -186,6 +190,21 @@ public final class FeatureGate {
                 : null;
     }
 
+    private static @Nullable Feature of(UpdateServiceRequest update, @Nullable Service current) {
+        return current != null && update.getRollback() == UpdateServiceRequest.Rollback.PREVIOUS
+                ? ofStartLabels(current.getPreviousSpec())
+                : of(update.getSpec(), current);
+    }
+
+    private static @Nullable Feature ofStartLabels(ServiceSpec spec) {
+        for (String label : List.of(JobSchedule.LABEL, Dependency.LABEL)) {
+            if (spec.getAnnotations().containsLabels(label)) {
+                return new Feature("the label " + label, FeatureLevel.VOLUMES);
+            }
+        }
+        return null;
+    }
+
     private static @Nullable Feature of(ServiceSpec spec, @Nullable Service current) {
         HostOptions options = HostOptionResolver.requested(spec, current);
         for (HostOptionLabel label : HostOptionLabel.values()) {
@@ -195,7 +214,7 @@ public final class FeatureGate {
         }
         return spec.getTask().getContainer().getMountsList().stream().anyMatch(NamedMount::asksForRecord)
                 ? new Feature("the volume label " + NamedMount.LABEL, FeatureLevel.VOLUMES)
-                : null;
+                : ofStartLabels(spec);
     }
 
     private static @Nullable Feature of(UpdateRegistry change) {

@@ -1,5 +1,7 @@
 package io.skep.control.command;
 
+import io.skep.control.dependency.DependencyGraph;
+import io.skep.control.job.JobRuns;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -32,6 +34,7 @@ import io.skep.wire.Version;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that create, update, roll back and remove services. */
 final class ServiceCommands {
@@ -60,7 +63,7 @@ final class ServiceCommands {
                     .setJobIteration(Version.getDefaultInstance())
                     .setLastExecution(ProtoTimes.timestamp(now)));
         }
-        return CommandResults.of(transaction.put(Kind.SERVICE, service.build()));
+        return CommandResults.of(transaction.put(Kind.SERVICE, withLabelsApplied(state, null, service.build())));
     }
 
     CommandResult update(Transaction transaction, Instant now, UpdateServiceRequest request) {
@@ -84,6 +87,7 @@ final class ServiceCommands {
         } else {
             updated = updated(state, service, now, request);
         }
+        updated = withLabelsApplied(state, service, updated);
         Lookups.requireVersion(Kind.SERVICE, service, true, request.getServiceVersion());
         return CommandResults.of(transaction.put(Kind.SERVICE, updated));
     }
@@ -112,6 +116,10 @@ final class ServiceCommands {
             updated.setJobStatus(nextIteration(service, now));
         }
         return updated.build();
+    }
+
+    private static Service withLabelsApplied(ClusterState state, @Nullable Service before, Service after) {
+        return JobRuns.withSchedule(before, DependencyGraph.withDependencies(state, before, after));
     }
 
     private static JobStatus nextIteration(Service job, Instant now) {

@@ -2,6 +2,7 @@ package io.skep.control.explain;
 
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.job.JobRuns;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.TaskStates;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class Explainer {
     private final ClusterState state;
     private final ClusterState visible;
+    private final Instant now;
     private final Slots slots;
     private final Scheduler scheduler;
     private final TaskExplainer taskExplainer;
@@ -51,6 +53,7 @@ public final class Explainer {
     public Explainer(ClusterState state, ClusterState seen, Instant now) {
         this.state = state;
         this.visible = seen;
+        this.now = now;
         this.slots = new Slots(state, new NoIds());
         this.scheduler = new Scheduler(state, now);
         this.volumeExplainer = new VolumeExplainer(state, seen, scheduler);
@@ -87,7 +90,9 @@ public final class Explainer {
     public Explanation explain(Service service) {
         FindingCollector findings = new FindingCollector();
         addUpdate(service, findings);
-        List<Task> newest = newest(service);
+        new StartExplainer(state, visible).addIgnoredLabel(service, findings);
+        ScheduleExplainer.add(service, now, findings);
+        List<Task> newest = JobRuns.isActive(service) ? newest(service) : List.of();
         int running = 0;
         int done = 0;
         for (Task task : newest) {
@@ -98,7 +103,7 @@ public final class Explainer {
                 findings.add(DisplayFormat.name(task), taskExplainer.explainCurrent(service, task));
             }
         }
-        if (TaskStates.isGlobal(service)) {
+        if (TaskStates.isGlobal(service) && JobRuns.isActive(service)) {
             addSkippedNodes(service, newest, findings);
         }
         volumeExplainer.addAmbiguous(service, findings);
@@ -170,7 +175,10 @@ public final class Explainer {
                         && (TaskExplainer.failed(before) || !before.getNodeId().equals(task.getNodeId())));
     }
 
-    private static String summary(Service service, int running, int done, int tasks) {
+    private String summary(Service service, int running, int done, int tasks) {
+        if (service.hasSchedule()) {
+            return ScheduleExplainer.summary(service, now);
+        }
         if (service.getSpec().hasReplicatedJob()) {
             long total = service.getSpec().getReplicatedJob().getTotalCompletions();
             return done >= total

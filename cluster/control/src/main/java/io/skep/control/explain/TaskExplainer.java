@@ -114,6 +114,9 @@ final class TaskExplainer {
             return explainTerminated(service, task);
         }
         Task before = predecessor(service, task);
+        if (reached == TaskState.PENDING && task.getHeld()) {
+            return explainHeld(service, task, before);
+        }
         if (reached.getNumber() <= TaskState.PENDING_VALUE) {
             return explainPending(task, before);
         }
@@ -130,6 +133,21 @@ final class TaskExplainer {
                     isRunning(task) ? moved : moved + "; the new task " + doing, localVolumeHints(task, before));
         }
         return Diagnosis.of(doing);
+    }
+
+    private Diagnosis explainHeld(Service service, Task task, @Nullable Task before) {
+        Diagnosis byDependency = new StartExplainer(state, visible).pending(service, task);
+        if (byDependency != null) {
+            return byDependency;
+        }
+        if (before != null && failed(before) && TaskStates.sameVersion(before, task)) {
+            Duration left = Duration.between(now, restarts.startAt(state, service, task));
+            return Diagnosis.of(
+                    failures(service, before) + "; the new task will start in " + DisplayFormat.duration(left)
+                            + " (restart delay)",
+                    failureHints(before).toArray(Hint[]::new));
+        }
+        return Diagnosis.of("pending: waiting for the previous task to stop, or for the restart delay");
     }
 
     private String describeProgress(Service service, Task task) {
@@ -266,9 +284,13 @@ final class TaskExplainer {
         if (restarts.mayRestart(state, service, task)) {
             return new Diagnosis(failures(service, task), List.of(), hints);
         }
-        hints.add(new Hint(
-                "redeploy the service",
-                "docker service update --force " + DisplayFormat.shellQuote(DisplayFormat.serviceName(service))));
+        hints.add(
+                service.hasSchedule()
+                        ? new Hint("run it again now", "skep job run " + DisplayFormat.serviceName(service))
+                        : new Hint(
+                                "redeploy the service",
+                                "docker service update --force "
+                                        + DisplayFormat.shellQuote(DisplayFormat.serviceName(service))));
         String why = task.getSpec().getRestart().getMaxAttempts() > 0
                         && task.getSpec().getRestart().getCondition() != RestartCondition.NONE
                 ? "it reached its limit of " + task.getSpec().getRestart().getMaxAttempts() + " restart attempts"

@@ -24,6 +24,12 @@ public interface Loop {
      */
     void observe(Event<?> event, ClusterState state);
 
+    /**
+     * Receives the leader's wall clock before each step. Unlike the time of a step it can go back, and it does not stay
+     * ahead after some manager's clock was wrong.
+     */
+    default void setWallClock(Instant time) {}
+
     /** Reconciles the state by writing to the transaction. */
     void act(Transaction transaction, Instant now);
 

@@ -1,5 +1,6 @@
 package io.skep.control.orchestrator;
 
+import io.skep.control.job.JobRuns;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.Nodes;
@@ -27,6 +28,8 @@ import java.util.Set;
  * <p>Each update of a job starts a new iteration. Only tasks of the current iteration count; earlier ones are stopped
  * and kept as task history. A slot whose task failed and may not be restarted counts as used, so that a failing job
  * terminates.
+ *
+ * <p>A scheduled job gets its iterations from {@link ScheduleSupervisor}, and has no current tasks between its runs.
  */
 public final class JobOrchestrator extends Orchestrator {
     private final Set<String> globalJobs = new LinkedHashSet<>();
@@ -108,6 +111,9 @@ public final class JobOrchestrator extends Orchestrator {
                 }
             }
         }
+        if (!JobRuns.isActive(service)) {
+            return true;
+        }
         return service.getSpec().hasGlobalJob()
                 ? reconcileGlobal(transaction, now, service)
                 : reconcileReplicated(transaction, now, service);
@@ -122,7 +128,8 @@ public final class JobOrchestrator extends Orchestrator {
 
     private static boolean isCurrent(Service service, Task task) {
         return task.getJobIteration().getIndex()
-                == service.getJobStatus().getJobIteration().getIndex();
+                        == service.getJobStatus().getJobIteration().getIndex()
+                && JobRuns.isActive(service);
     }
 
     private boolean reconcileReplicated(Transaction transaction, Instant now, Service service) {

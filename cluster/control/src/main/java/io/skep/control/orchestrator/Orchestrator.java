@@ -1,5 +1,6 @@
 package io.skep.control.orchestrator;
 
+import io.skep.control.job.JobRuns;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
@@ -128,6 +129,7 @@ abstract class Orchestrator implements Loop {
                 && (before == null
                         || !before.getSpecVersion().equals(after.getSpecVersion())
                         || !before.getJobStatus().equals(after.getJobStatus())
+                        || JobRuns.isActive(before) != JobRuns.isActive(after)
                         || (before.hasEndpoint() && !before.getEndpoint().equals(after.getEndpoint()))
                         || !before.getSpec().equals(after.getSpec()))) {
             servicesToReconcile.add(after.getId());

@@ -148,6 +148,9 @@ public final class Slots implements Loop {
         if (TaskStates.isJob(service)) {
             task.setJobIteration(service.getJobStatus().getJobIteration());
         }
+        if (service.getOrdered()) {
+            task.setHeld(true);
+        }
         Driver logDriver = logDriver(transaction.state(), service);
         if (logDriver != null) {
             task.setLogDriver(logDriver);

@@ -1,5 +1,6 @@
 package io.skep.control.orchestrator;
 
+import io.skep.control.job.JobRuns;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -12,11 +13,14 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +70,7 @@ public final class TaskReaper implements Loop {
         if (event.before() instanceof Service before
                 && event.after() instanceof Service after
                 && (!before.getSpecVersion().equals(after.getSpecVersion())
+                        || (after.hasSchedule() && !before.getJobStatus().equals(after.getJobStatus()))
                         || !before.getUpdateStatus().equals(after.getUpdateStatus()))) {
             dirty.addAll(slots.of(after.getId()));
         }
@@ -149,9 +154,27 @@ public final class TaskReaper implements Loop {
             keys.remove();
             Service service = transaction.state().services().get(key.serviceId());
             long limit = service == null ? -1 : limit(service, cluster);
-            if (service != null && limit >= 0 && slots.size(key) > limit) {
+            if (service != null && service.hasSchedule()) {
+                trimRuns(transaction, service, key, limit);
+            } else if (service != null && limit >= 0 && slots.size(key) > limit) {
                 trim(transaction, service, slots.tasks(transaction.state(), key), limit);
             }
+        }
+    }
+
+    /** A scheduled job keeps the tasks of its kept runs, for their logs. The limit applies within each run. */
+    private void trimRuns(Transaction transaction, Service job, SlotKey key, long limit) {
+        Map<Long, List<Task>> runs = new TreeMap<>();
+        for (Task task : slots.tasks(transaction.state(), key)) {
+            if (JobRuns.isKept(job, task)) {
+                runs.computeIfAbsent(task.getJobIteration().getIndex(), _ -> new ArrayList<>())
+                        .add(task);
+            } else if (TaskStates.isTerminal(task)) {
+                transaction.remove(Kind.TASK, task.getId());
+            }
+        }
+        if (limit >= 0) {
+            runs.values().forEach(tasks -> trim(transaction, job, tasks, Math.max(1, limit)));
         }
     }
 

@@ -240,7 +240,7 @@ public final class Scheduler implements Loop {
     /** Takes note of whether a task waits. */
     private void trackPending(@Nullable Task before, Task task) {
         String id = task.getId();
-        boolean waits = task.getStatus().getState() == TaskState.PENDING && TaskStates.isDesired(task);
+        boolean waits = isSchedulable(task);
         boolean waited = before != null && before.getStatus().getState() == TaskState.PENDING;
         if (before != null
                 && waited
@@ -268,6 +268,11 @@ public final class Scheduler implements Loop {
         if (isShutDownUnassigned(task)) {
             neverStarted.add(id);
         }
+    }
+
+    /** A task is held while it waits for the dependencies of its service. */
+    private static boolean isSchedulable(Task task) {
+        return task.getStatus().getState() == TaskState.PENDING && TaskStates.isDesired(task) && !task.getHeld();
     }
 
     private static boolean isShutDownUnassigned(Task task) {
@@ -446,7 +451,7 @@ public final class Scheduler implements Loop {
 
     private void confirm(Transaction transaction, Instant now, String taskId) {
         Task task = transaction.state().tasks().get(taskId);
-        if (task == null || task.getStatus().getState() != TaskState.PENDING || !TaskStates.isDesired(task)) {
+        if (task == null || !isSchedulable(task)) {
             return;
         }
         NodeLoad load = loads.get(task.getNodeId());

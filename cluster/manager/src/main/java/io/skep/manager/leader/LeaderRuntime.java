@@ -519,7 +519,7 @@ public final class LeaderRuntime implements AutoCloseable {
         roles.forEach(nodeId -> changeRole(transaction, nodeId));
         List<Command> asked = new ArrayList<>(commands.size());
         commands.forEach(pending -> asked.add(pending.command()));
-        ControlLoop.Step step = current.loop.step(transaction, now, asked);
+        ControlLoop.Step step = current.loop.step(transaction, now, clock.instant(), asked);
         Instant nextWake = step.nextWake();
         current.wakeNanos = nextWake == null
                 ? null

@@ -1,0 +1,164 @@
+package io.skep.control.dependency;
+
+import io.skep.control.dependency.Dependency.Condition;
+import io.skep.control.job.JobRuns;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.wire.JobRun;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the dependency that keeps the tasks of a service from starting.
+ *
+ * <p>A service that has completed meets every condition. It does not run again after a power cut, so it passes its own
+ * dependencies on as optional ones: an app that waits only for its migration still starts after the database.
+ */
+public final class DependencyCheck {
+    /**
+     * An unmet dependency.
+     *
+     * @param dependency an entry of the waiting service's label
+     * @param inherited whether that service has completed, and one of its own dependencies is unmet
+     */
+    public record Obstacle(Dependency dependency, boolean inherited) {
+        public boolean required() {
+            return dependency.required() && !inherited;
+        }
+
+        public String text() {
+            return inherited
+                    ? "waiting for the dependencies of service " + dependency.service()
+                    : dependency.waitingText();
+        }
+    }
+
+    private final ClusterState state;
+    private final Predicate<Task> isStatusCurrent;
+    private final Set<String> consulted = new HashSet<>();
+
+    /** @param isStatusCurrent whether the stored status of an assigned task is known to be true now */
+    public DependencyCheck(ClusterState state, Predicate<Task> isStatusCurrent) {
+        this.state = state;
+        this.isStatusCurrent = isStatusCurrent;
+    }
+
+    /** Returns the first unmet dependency of a service, required ones first, or null. */
+    public @Nullable Obstacle obstacle(Service service) {
+        Obstacle optional = null;
+        for (Dependency dependency : Dependency.of(service)) {
+            Obstacle obstacle = obstacle(dependency);
+            // An automatic rollback can close a cycle, which must not block its services for ever.
+            if (obstacle == null
+                    || !DependencyGraph.cycle(state, DisplayFormat.serviceName(service), List.of(dependency))
+                            .isEmpty()) {
+                continue;
+            }
+            if (obstacle.required()) {
+                return obstacle;
+            }
+            optional = optional == null ? obstacle : optional;
+        }
+        return optional;
+    }
+
+    private @Nullable Obstacle obstacle(Dependency dependency) {
+        Service service = consult(dependency);
+        if (service != null && hasCompleted(service)) {
+            return awaitsInherited(service) ? new Obstacle(dependency, true) : null;
+        }
+        boolean met = service != null && isUp(service, dependency.condition());
+        boolean awaited = dependency.required() || (service != null && hasLiveTask(service));
+        return !met && awaited ? new Obstacle(dependency, false) : null;
+    }
+
+    private boolean awaitsInherited(Service completed) {
+        Set<String> seen = new HashSet<>();
+        ArrayDeque<Dependency> open = new ArrayDeque<>(Dependency.of(completed));
+        while (!open.isEmpty()) {
+            Dependency dependency = open.remove();
+            Service service = consult(dependency);
+            if (service == null) {
+                continue;
+            }
+            if (!hasCompleted(service)) {
+                if (!isUp(service, dependency.condition()) && hasLiveTask(service)) {
+                    return true;
+                }
+            } else if (seen.add(service.getId())) {
+                open.addAll(Dependency.of(service));
+            }
+        }
+        return false;
+    }
+
+    private @Nullable Service consult(Dependency dependency) {
+        Service service = state.services().byName(dependency.service());
+        if (service != null) {
+            consulted.add(service.getId());
+        }
+        return service;
+    }
+
+    /** Returns the IDs of the services whose tasks the results so far depend on. */
+    public Set<String> consulted() {
+        return consulted;
+    }
+
+    private boolean hasLiveTask(Service service) {
+        return state.tasksOfService(service.getId()).stream()
+                .anyMatch(task -> TaskStates.isDesired(task) && !TaskStates.isTerminal(task));
+    }
+
+    /** Returns whether one task of a service meets a condition, so that one lost node does not block dependents. */
+    public boolean isUp(Service service, Condition condition) {
+        return condition != Condition.SERVICE_COMPLETED_SUCCESSFULLY
+                && state.tasksOfService(service.getId()).stream()
+                        .anyMatch(task -> TaskStates.isDesired(task)
+                                && hasReached(task, condition)
+                                && isStatusCurrent.test(task));
+    }
+
+    /** A task with a health check is STARTING until the check passes. */
+    private static boolean hasReached(Task task, Condition condition) {
+        List<String> test = task.getSpec().getContainer().getHealthcheck().getTestList();
+        return task.getStatus().getState() == TaskState.RUNNING
+                || (condition == Condition.SERVICE_STARTED
+                        && task.getStatus().getState() == TaskState.STARTING
+                        && task.getStatus().getErr().isEmpty()
+                        && !test.isEmpty()
+                        && !test.getFirst().equals("NONE"));
+    }
+
+    /** Returns whether a job's last run succeeded, or every replica of another service has exited for good with 0. */
+    private boolean hasCompleted(Service service) {
+        if (TaskStates.isJob(service)) {
+            List<JobRun> runs = JobRuns.of(state, service);
+            return !runs.isEmpty() && runs.getLast().getState() == JobRun.State.SUCCEEDED;
+        }
+        Map<String, Task> newest = new HashMap<>();
+        Comparator<Task> byAge = Comparator.comparing(TaskStates::createdAt).thenComparing(Task::getId);
+        for (Task task : state.tasksOfService(service.getId())) {
+            if (TaskStates.isDesired(task)) {
+                return false;
+            }
+            if (task.getDesiredState() != TaskState.REMOVE) {
+                String slot = TaskStates.isGlobal(service) ? task.getNodeId() : Long.toString(task.getSlot());
+                newest.merge(slot, task, (one, other) -> byAge.compare(one, other) > 0 ? one : other);
+            }
+        }
+        return !newest.isEmpty()
+                && newest.values().stream().allMatch(task -> task.getStatus().getState() == TaskState.COMPLETE);
+    }
+}

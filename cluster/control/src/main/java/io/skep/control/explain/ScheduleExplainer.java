@@ -1,0 +1,89 @@
+package io.skep.control.explain;
+
+import io.skep.common.Times;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.job.HandledTimes;
+import io.skep.control.job.JobSchedule;
+import io.skep.control.model.DisplayFormat;
+import io.skep.wire.JobRun;
+import io.skep.wire.Service;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/** Explains the runs of a scheduled job. */
+final class ScheduleExplainer {
+    private ScheduleExplainer() {}
+
+    /** Returns the last and the next run in one line. */
+    static String summary(Service job, Instant now) {
+        List<JobRun> runs = job.getSchedule().getRunsList();
+        String last = runs.isEmpty() ? "has not run yet" : describe(runs.getLast(), now);
+        JobSchedule schedule = JobSchedule.of(job);
+        if (schedule == null) {
+            return last + "; this manager cannot read its schedule";
+        }
+        Instant next = new HandledTimes(schedule.cron(), job.getSchedule().getHandledList()).next(now);
+        return last + "; next run in " + DisplayFormat.duration(Duration.between(now, next)) + ", at "
+                + Times.format(next);
+    }
+
+    private static String describe(JobRun run, Instant now) {
+        String ago = DisplayFormat.duration(
+                Duration.between(Times.of(run.hasFinishedAt() ? run.getFinishedAt() : run.getStartedAt()), now));
+        return "run " + run.getNumber()
+                + switch (run.getState()) {
+                    case RUNNING -> " has been in progress for " + ago;
+                    case SUCCEEDED -> " succeeded " + ago + " ago";
+                    case TIMED_OUT -> " timed out " + ago + " ago";
+                    case FAILED, REPLACED, UNRECOGNIZED -> " failed " + ago + " ago";
+                };
+    }
+
+    static void add(Service service, Instant now, FindingCollector findings) {
+        String name = DisplayFormat.serviceName(service);
+        JobSchedule schedule = JobSchedule.of(service);
+        if (schedule == null) {
+            if (!service.hasSchedule() && service.getSpec().getAnnotations().containsLabels(JobSchedule.LABEL)) {
+                findings.add(name, StartExplainer.storedEarlier(JobSchedule.LABEL, name));
+            }
+            return;
+        }
+        if (new HandledTimes(schedule.cron(), service.getSchedule().getHandledList())
+                .contains(schedule.cron().next(now.plusSeconds(1)))) {
+            findings.add(
+                    name,
+                    Diagnosis.of(
+                            "its next scheduled time has already fired, because a manager's clock is or was wrong",
+                            new Hint("check the clocks of the managers", "timedatectl")));
+        }
+        if (service.getSchedule().getRunsCount() > 0) {
+            addLastRun(name, service.getSchedule().getRunsList().getLast(), findings);
+        }
+    }
+
+    private static void addLastRun(String name, JobRun run, FindingCollector findings) {
+        Hint logs = new Hint("check its logs", "skep job logs " + name);
+        Hint timeout = new Hint(
+                "set how long a run may take",
+                "docker service update --label-add " + JobSchedule.TIMEOUT + "=DURATION " + name);
+        if (run.getState() == JobRun.State.TIMED_OUT) {
+            findings.add(name, Diagnosis.of("its last run was stopped: " + run.getError(), logs, timeout));
+        } else if (run.getState() == JobRun.State.FAILED) {
+            findings.add(
+                    name,
+                    Diagnosis.of(
+                            "its last run failed: " + run.getError(),
+                            logs,
+                            new Hint("run it again now", "skep job run " + name)));
+        } else if (run.getState() == JobRun.State.RUNNING && run.getSkipped() > 0) {
+            findings.add(
+                    name,
+                    Diagnosis.of(
+                            "scheduled times skipped because this run is still in progress: " + run.getSkipped(),
+                            logs,
+                            timeout));
+        }
+    }
+}

@@ -1,0 +1,125 @@
+package io.skep.control.explain;
+
+import io.skep.common.EditDistance;
+import io.skep.control.dependency.Dependency;
+import io.skep.control.dependency.DependencyCheck;
+import io.skep.control.dependency.DependencyCheck.Obstacle;
+import io.skep.control.dependency.DependencyGraph;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.job.JobRuns;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.TaskStates;
+import io.skep.control.orchestrator.StartOrder;
+import io.skep.store.ClusterState;
+import io.skep.wire.JobRun;
+import io.skep.wire.RestartPolicy.RestartCondition;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Explains how dependencies affect the start of a service's tasks. */
+final class StartExplainer {
+    private final ClusterState state;
+    private final ClusterState visible;
+
+    StartExplainer(ClusterState state, ClusterState visible) {
+        this.state = state;
+        this.visible = visible;
+    }
+
+    /** Returns which dependency a held task waits for, or null if it waits for none. */
+    @Nullable
+    Diagnosis pending(Service service, Task task) {
+        String status = task.getStatus().getErr();
+        if (status.isEmpty()) {
+            return null;
+        }
+        // Only the leader knows which nodes have confirmed their tasks, so its reason decides.
+        DependencyCheck trusting = new DependencyCheck(state, _ -> true);
+        for (Dependency dependency : Dependency.of(service)) {
+            if (status.equals(dependency.waitingText())) {
+                return unmet(service, dependency, trusting);
+            }
+            if (status.equals(new Obstacle(dependency, true).text())) {
+                return Diagnosis.of("pending: " + status + ", which has completed" + bound());
+            }
+        }
+        return Diagnosis.of("pending: " + status);
+    }
+
+    private Diagnosis unmet(Service service, Dependency dependency, DependencyCheck trusting) {
+        String text = "pending: " + dependency.waitingText() + (dependency.required() ? "" : bound());
+        Hint remove = new Hint(
+                "start it without its dependencies",
+                "docker service update --label-rm " + Dependency.LABEL + " " + DisplayFormat.serviceName(service));
+        Service other = visible.services().byName(dependency.service());
+        if (other == null) {
+            List<String> names = visible.services().values().stream()
+                    .map(DisplayFormat::serviceName)
+                    .filter(name -> !name.equals(DisplayFormat.serviceName(service)))
+                    .sorted()
+                    .toList();
+            String nearest = names.isEmpty()
+                    ? ""
+                    : " (the nearest is " + EditDistance.closest(dependency.service(), names.stream()) + ")";
+            return Diagnosis.of(
+                    text + ": no such service",
+                    new Hint("create it, or correct the label; it takes full names, as in STACK_SERVICE" + nearest, ""),
+                    remove);
+        }
+        if (trusting.isUp(other, dependency.condition())) {
+            return Diagnosis.of(text + ": its node has not confirmed yet that it still runs");
+        }
+        return Diagnosis.of(
+                text + cause(other, dependency),
+                new Hint("check that service", "skep why " + DisplayFormat.serviceName(other)),
+                remove);
+    }
+
+    private static String bound() {
+        return ", for at most " + DisplayFormat.duration(StartOrder.OPTIONAL_WAIT);
+    }
+
+    private String cause(Service other, Dependency dependency) {
+        if (TaskStates.isJob(other)) {
+            List<JobRun> runs = JobRuns.of(state, other);
+            if (runs.isEmpty()) {
+                return ": it has not run yet";
+            }
+            return runs.getLast().getState() == JobRun.State.RUNNING ? "" : ": its last run did not succeed";
+        }
+        if (other.getSpec().hasReplicated() && other.getSpec().getReplicated().getReplicas() == 0) {
+            return ": it is scaled to 0";
+        }
+        TaskSpec task = other.getSpec().getTask();
+        boolean restarts = !task.hasRestart() || task.getRestart().getCondition() == RestartCondition.ANY;
+        return restarts && dependency.condition() == Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY
+                ? ": it is restarted whenever it exits; make it a job, or set its restart condition to on-failure"
+                : "";
+    }
+
+    /** Adds a finding if a service has the dependency label without its effect. */
+    void addIgnoredLabel(Service service, FindingCollector findings) {
+        String name = DisplayFormat.serviceName(service);
+        if (!DependencyGraph.cycle(state, name, Dependency.of(service)).isEmpty()) {
+            findings.add(name, Diagnosis.of("a rollback closed a dependency cycle, whose dependencies are ignored"));
+        } else if (!service.getOrdered()
+                && !service.getSpec()
+                        .getAnnotations()
+                        .getLabelsOrDefault(Dependency.LABEL, "")
+                        .isBlank()) {
+            findings.add(name, storedEarlier(Dependency.LABEL, name));
+        }
+    }
+
+    static Diagnosis storedEarlier(String label, String service) {
+        return Diagnosis.of(
+                "its label " + label + " is not in effect: an earlier version of Skep stored it",
+                new Hint(
+                        "update the service, which applies the label if it is valid",
+                        "docker service update " + service));
+    }
+}

@@ -1,0 +1,147 @@
+package io.skep.control.job;
+
+import io.skep.common.DurationText;
+import io.skep.common.EditDistance;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.InvalidLabel;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The schedule of a job and its settings, as given by the service's labels.
+ *
+ * @param timeout zero for none
+ * @param history the number of runs that are kept
+ */
+public record JobSchedule(
+        String expression, String timeZone, CronSchedule cron, Overlap overlap, Duration timeout, int history) {
+    public static final String LABEL = "io.skep.schedule";
+    public static final String TIME_ZONE = LABEL + ".timezone";
+    public static final String OVERLAP = LABEL + ".overlap";
+    public static final String TIMEOUT = LABEL + ".timeout";
+    public static final String HISTORY = LABEL + ".history";
+
+    private static final List<String> LABELS = List.of(LABEL, TIME_ZONE, OVERLAP, TIMEOUT, HISTORY);
+    private static final int HISTORY_MAX = 100;
+    private static final int ZONE_LENGTH_MAX = 64;
+
+    /** What a scheduled time does while a run is in progress. */
+    public enum Overlap {
+        SKIP,
+        QUEUE,
+        REPLACE;
+
+        public String id() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /**
+     * Reads the labels of a spec; returns null if it has no schedule.
+     *
+     * @throws CommandException if a label is invalid
+     */
+    public static @Nullable JobSchedule parse(ServiceSpec spec) {
+        Map<String, String> labels = spec.getAnnotations().getLabelsMap();
+        String expression = labels.get(LABEL);
+        if (expression == null) {
+            for (String label : LABELS) {
+                if (labels.containsKey(label)) {
+                    throw new CommandException(
+                            Code.INVALID_ARGUMENT,
+                            "label " + label + " has no effect without " + LABEL + "; add a schedule, or remove it");
+                }
+            }
+            return null;
+        }
+        if (!spec.hasReplicatedJob() && !spec.hasGlobalJob()) {
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "label " + LABEL + " needs a job; create the service with mode replicated-job or global-job");
+        }
+        if (expression.contains("TZ=")) {
+            throw InvalidLabel.of(LABEL, expression, "set the time zone with the label " + TIME_ZONE);
+        }
+        String timeZone = read(labels, TIME_ZONE, "UTC", JobSchedule::timeZone);
+        ZoneId zone = timeZone.equals("UTC") ? ZoneOffset.UTC : ZoneId.of(timeZone);
+        return new JobSchedule(
+                String.join(" ", expression.strip().split("\\s+", -1)),
+                timeZone,
+                read(labels, LABEL, "", text -> CronSchedule.parse(text, zone)),
+                read(labels, OVERLAP, "skip", JobSchedule::overlap),
+                read(labels, TIMEOUT, "0", DurationText::parse),
+                read(labels, HISTORY, "10", JobSchedule::history));
+    }
+
+    /**
+     * Returns the schedule in effect, or null. Labels that an earlier release stored are not in effect, and neither is
+     * a time zone that only another manager's Java knows.
+     */
+    public static @Nullable JobSchedule of(Service service) {
+        try {
+            return service.hasSchedule() ? parse(service.getSpec()) : null;
+        } catch (CommandException e) {
+            return null;
+        }
+    }
+
+    /** Returns whether two specs have the same schedule labels. */
+    static boolean sameLabels(ServiceSpec one, ServiceSpec other) {
+        return LABELS.stream()
+                .allMatch(label -> one.getAnnotations().containsLabels(label)
+                                == other.getAnnotations().containsLabels(label)
+                        && one.getAnnotations()
+                                .getLabelsOrDefault(label, "")
+                                .equals(other.getAnnotations().getLabelsOrDefault(label, "")));
+    }
+
+    private static <T> T read(Map<String, String> labels, String label, String fallback, Function<String, T> parser) {
+        String value = labels.getOrDefault(label, fallback);
+        try {
+            return parser.apply(value.strip());
+        } catch (IllegalArgumentException e) {
+            throw InvalidLabel.of(label, value, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static String timeZone(String name) {
+        // Spares most schedules the loading of the time zone database.
+        if (name.equalsIgnoreCase("UTC")) {
+            return "UTC";
+        }
+        List<String> known = ZoneId.getAvailableZoneIds().stream().sorted().toList();
+        return known.stream()
+                .filter(name::equalsIgnoreCase)
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("expected an IANA time zone, such as "
+                        + (name.contains("/") && name.length() <= ZONE_LENGTH_MAX
+                                ? EditDistance.closest(name, known.stream())
+                                : "Europe/Berlin")));
+    }
+
+    private static Overlap overlap(String text) {
+        for (Overlap overlap : Overlap.values()) {
+            if (overlap.id().equalsIgnoreCase(text)) {
+                return overlap;
+            }
+        }
+        throw new IllegalArgumentException("expected skip, queue or replace; a job has one run at a time");
+    }
+
+    private static int history(String text) {
+        int runs = text.matches("[0-9]{1,3}") ? Integer.parseInt(text) : 0;
+        if (runs < 1 || runs > HISTORY_MAX) {
+            throw new IllegalArgumentException("expected a number of runs from 1 to " + HISTORY_MAX);
+        }
+        return runs;
+    }
+}

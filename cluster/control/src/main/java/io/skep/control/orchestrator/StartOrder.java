@@ -1,0 +1,160 @@
+package io.skep.control.orchestrator;
+
+import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.dependency.Dependency;
+import io.skep.control.dependency.DependencyCheck;
+import io.skep.control.dependency.DependencyCheck.Obstacle;
+import io.skep.control.model.Loop;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the scheduler from assigning tasks whose dependencies are not met.
+ *
+ * <p>Tasks of a service with dependencies are created {@code held}, and the scheduler ignores them until this loop
+ * releases them. A replacement stays held through its restart delay, so that the dependencies are checked when it
+ * starts. A released task that finds no node is held again if a dependency goes away. Assigned tasks are never touched.
+ *
+ * <p>Only services with unassigned tasks are tracked, so the loop does nothing in a cluster without dependencies.
+ */
+public final class StartOrder implements Loop {
+    /** How long after its creation a task waits for an optional dependency. */
+    public static final Duration OPTIONAL_WAIT = Duration.ofMinutes(1);
+
+    /** How often a dependency is checked again whose node has not confirmed it; that causes no event. */
+    private static final Duration RECHECK = Duration.ofMillis(500);
+
+    private final NodeLiveness liveness;
+    /** For each service with unassigned tasks, the services whose tasks its last check read. */
+    private final Map<String, Set<String>> waiting = new LinkedHashMap<>();
+
+    private final Map<String, Set<String>> dependents = new HashMap<>();
+    private final SequencedSet<String> toCheck = new LinkedHashSet<>();
+    private final Deadlines rechecks = new Deadlines();
+    private boolean servicesOrNodesChanged;
+
+    public StartOrder(ClusterState state, NodeLiveness liveness) {
+        this.liveness = liveness;
+        state.services().values().stream().filter(Service::getOrdered).forEach(service -> toCheck.add(service.getId()));
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        Event<Task> task = event.as(Kind.TASK);
+        if (task != null) {
+            String serviceId = task.object().getServiceId();
+            if (task.object().getHeld() || waiting.containsKey(serviceId)) {
+                toCheck.add(serviceId);
+            }
+            if (!dependents.isEmpty()) {
+                toCheck.addAll(dependents.getOrDefault(serviceId, Set.of()));
+            }
+            return;
+        }
+        if (event.after() instanceof Service service && service.getOrdered()) {
+            toCheck.add(service.getId());
+        }
+        servicesOrNodesChanged |= event.kind() == Kind.SERVICE || event.kind() == Kind.NODE;
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        rechecks.takeDue(now, toCheck);
+        if (servicesOrNodesChanged) {
+            servicesOrNodesChanged = false;
+            toCheck.addAll(waiting.keySet());
+        }
+        while (!toCheck.isEmpty() && !transaction.isFull()) {
+            String id = toCheck.removeFirst();
+            forget(id);
+            Service service = transaction.state().services().get(id);
+            if (service != null) {
+                check(transaction, now, service);
+            }
+        }
+    }
+
+    private void forget(String serviceId) {
+        rechecks.remove(serviceId);
+        for (String consulted : waiting.getOrDefault(serviceId, Set.of())) {
+            dependents.computeIfPresent(consulted, (_, ids) -> ids.remove(serviceId) && ids.isEmpty() ? null : ids);
+        }
+        waiting.remove(serviceId);
+    }
+
+    private void check(Transaction transaction, Instant now, Service service) {
+        ClusterState state = transaction.state();
+        List<Task> unassigned = state.tasksOfService(service.getId()).stream()
+                .filter(task ->
+                        TaskStates.isDesired(task) && task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE)
+                .toList();
+        if (unassigned.isEmpty()) {
+            return;
+        }
+        boolean ordered = !Dependency.of(service).isEmpty();
+        DependencyCheck dependencies = new DependencyCheck(state, task -> {
+            boolean current = liveness.isStatusCurrent(state, task, now);
+            if (!current) {
+                rechecks.putIfEarlier(service.getId(), now.plus(RECHECK));
+            }
+            return current;
+        });
+        Obstacle obstacle = dependencies.obstacle(service);
+        waiting.put(service.getId(), dependencies.consulted());
+        for (String consulted : dependencies.consulted()) {
+            dependents.computeIfAbsent(consulted, _ -> new LinkedHashSet<>()).add(service.getId());
+        }
+        for (Task task : unassigned) {
+            if (transaction.isFull()) {
+                toCheck.add(service.getId());
+                return;
+            }
+            if (task.getStatus().getState() == TaskState.PENDING) {
+                holdOrRelease(transaction, now, task, obstacle, ordered);
+            } else if (ordered && !task.getHeld()) {
+                // It was created before the service had dependencies, and is not allocated yet.
+                transaction.put(Kind.TASK, task.toBuilder().setHeld(true).build());
+            }
+        }
+    }
+
+    private void holdOrRelease(
+            Transaction transaction, Instant now, Task task, @Nullable Obstacle obstacle, boolean ordered) {
+        Instant optionalUntil = TaskStates.createdAt(task).plus(OPTIONAL_WAIT);
+        String reason = "";
+        if (obstacle != null && obstacle.required()) {
+            reason = obstacle.text();
+        } else if (obstacle != null && optionalUntil.isAfter(now)) {
+            reason = obstacle.text();
+            rechecks.putIfEarlier(task.getServiceId(), optionalUntil);
+        }
+        boolean held = !reason.isEmpty() || (ordered && task.getDesiredState() == TaskState.READY);
+        if (held != task.getHeld() || (held && !reason.equals(task.getStatus().getErr()))) {
+            Task.Builder changed = task.toBuilder().setHeld(held);
+            changed.getStatusBuilder().setTimestamp(ProtoTimes.timestamp(now)).setErr(reason);
+            transaction.put(Kind.TASK, changed.build());
+        }
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return rechecks.earliest();
+    }
+}

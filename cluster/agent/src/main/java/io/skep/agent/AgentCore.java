@@ -75,7 +75,9 @@ public final class AgentCore {
             AgentEnvironment ports) {
         this.managers = managers;
         this.localManager = ownManager;
-        this.description = description;
+        this.description = () -> description.get().toBuilder()
+                .addAllUnconfirmedTasks(runner.unconfirmedTasks())
+                .build();
         this.runner = runner;
         this.listener = listener;
         this.environment = ports;
@@ -100,6 +102,7 @@ public final class AgentCore {
             if (!started && !stopped) {
                 started = true;
                 runner.start(environment.serial());
+                runner.confirmTasks(this::refreshDescription);
                 connect();
             }
         });
@@ -289,6 +292,7 @@ public final class AgentCore {
             return description.toBuilder()
                     .clearConditions()
                     .clearRoutes()
+                    .clearUnconfirmedTasks()
                     .clearDevices()
                     .build();
         }

@@ -36,12 +36,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -228,6 +230,19 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         EngineController controller = new EngineController(this, task);
         controllers.put(task.getId(), controller);
         return controller;
+    }
+
+    @Override
+    public CompletableFuture<Set<String>> findRunning(Set<String> taskIds) {
+        return CompletableFuture.supplyAsync(
+                () -> containers().all().stream()
+                        .map(Container::record)
+                        .filter(record -> record.getState().getStatus() == ContainerStatus.RUNNING
+                                || record.getState().getStatus() == ContainerStatus.PAUSED)
+                        .map(record -> record.getConfig().getLabelsOrDefault(TaskContainer.LABEL_TASK, ""))
+                        .filter(taskIds::contains)
+                        .collect(Collectors.toSet()),
+                Thread::startVirtualThread);
     }
 
     /** Asks a manager which images this node must keep. Blocks. */

@@ -9,6 +9,8 @@ import io.skep.wire.Secret;
 import io.skep.wire.Task;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Runs tasks as containers, like SwarmKit's {@code exec.Executor}. Called on the agent's serial executor, so methods
@@ -61,6 +63,11 @@ public interface TaskExecutor {
      * @return cancels the read; may be called at any time
      */
     Runnable logs(Task task, LogSubscriptionOptions options, TaskLogSink sink);
+
+    /** Finds out which of these tasks have a running container. */
+    default CompletableFuture<Set<String>> findRunning(Set<String> taskIds) {
+        return CompletableFuture.completedFuture(taskIds);
+    }
 
     /** Returns what runs the operations on this node's volumes. */
     default VolumeOperator volumeOperator() {

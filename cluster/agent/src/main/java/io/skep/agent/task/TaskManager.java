@@ -13,6 +13,7 @@ import io.skep.wire.ResourceReference;
 import io.skep.wire.Secret;
 import io.skep.wire.SecretReference;
 import io.skep.wire.Task;
+import io.skep.wire.TaskState;
 import io.skep.wire.VolumeClaim;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -51,6 +52,7 @@ public final class TaskManager implements TaskRunner {
     private final InstantSource clock;
     private final Map<String, ManagedTask> tasks = new LinkedHashMap<>();
     private final List<LocalLogSubscription> readings = new ArrayList<>();
+    private final Set<String> unconfirmed = new LinkedHashSet<>();
     private Set<String> secretIds = new LinkedHashSet<>();
     private Set<String> configIds = new LinkedHashSet<>();
     private @Nullable ScheduledExecutorService serial;
@@ -80,8 +82,30 @@ public final class TaskManager implements TaskRunner {
         }
         for (Task task : store.load()) {
             tasks.put(task.getId(), ManagedTask.resumed(this, task));
+            if (task.getStatus().getState() == TaskState.RUNNING) {
+                unconfirmed.add(task.getId());
+            }
         }
         tasks.values().forEach(ManagedTask::advance);
+    }
+
+    @Override
+    public List<String> unconfirmedTasks() {
+        return List.copyOf(unconfirmed);
+    }
+
+    @Override
+    public void confirmTasks(Runnable onChange) {
+        if (!unconfirmed.isEmpty()) {
+            var _ = executor.findRunning(new LinkedHashSet<>(unconfirmed))
+                    .whenComplete((running, failure) -> submit(() -> {
+                        if (failure != null) {
+                            LOG.warn("agent: failed to list the running containers: {}", failure.getMessage());
+                        } else if (unconfirmed.removeAll(running)) {
+                            onChange.run();
+                        }
+                    }));
+        }
     }
 
     @Override

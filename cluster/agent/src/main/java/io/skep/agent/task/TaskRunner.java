@@ -29,6 +29,19 @@ public interface TaskRunner {
         // There are no stored tasks.
     }
 
+    /**
+     * Returns the resumed tasks that are stored as running, but whose containers have not been found running. Managers
+     * start no task on the strength of these.
+     */
+    default List<String> unconfirmedTasks() {
+        return List.of();
+    }
+
+    /** Looks for the containers of the {@link #unconfirmedTasks}. Called once, after {@link #start}. */
+    default void confirmTasks(Runnable onChange) {
+        // There are no stored tasks.
+    }
+
     /** Replaces the secrets and configs available to the tasks of this node. */
     void setDependencies(List<Secret> secrets, List<Config> configs);
 

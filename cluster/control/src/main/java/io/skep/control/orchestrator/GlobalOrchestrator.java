@@ -2,6 +2,7 @@ package io.skep.control.orchestrator;
 
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
+import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -83,7 +84,8 @@ public final class GlobalOrchestrator extends Orchestrator {
         if (TaskStates.evictsTasks(node)
                 || node == null
                 || node.getSpec().getAvailability() != Availability.ACTIVE
-                || !Constraints.match(constraints, node)) {
+                || !Constraints.match(constraints, node)
+                || !HostOptionSupport.fits(service.getSpec().getTask(), node)) {
             TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
         } else {
             super.restart(transaction, now, service, task);
@@ -123,7 +125,10 @@ public final class GlobalOrchestrator extends Orchestrator {
             }
             Node node = transaction.state().nodes().get(key.nodeId());
             List<Task> tasks = slots.tasks(transaction.state(), key);
-            if (node == null || TaskStates.evictsTasks(node) || !Constraints.match(constraints, node)) {
+            if (node == null
+                    || TaskStates.evictsTasks(node)
+                    || !Constraints.match(constraints, node)
+                    || !HostOptionSupport.fits(service.getSpec().getTask(), node)) {
                 for (Task task : tasks) {
                     TaskStates.raiseDesiredState(
                             transaction, task, node == null ? TaskState.REMOVE : TaskState.SHUTDOWN);

@@ -3,6 +3,7 @@ package io.skep.control.orchestrator;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
+import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -164,7 +165,8 @@ public final class JobOrchestrator extends Orchestrator {
             SlotKey key = new SlotKey(service.getId(), 0, node.getId());
             boolean fits = node.getStatus().getState() == NodeStatus.State.READY
                     && node.getSpec().getAvailability() == Availability.ACTIVE
-                    && Constraints.match(constraints, node);
+                    && Constraints.match(constraints, node)
+                    && HostOptionSupport.fits(service.getSpec().getTask(), node);
             List<Task> current = current(transaction.state(), service, key);
             // An older task may have come to its end after a newer one was made, and then nothing is left to do.
             boolean done = current.stream().anyMatch(task -> task.getStatus().getState() == TaskState.COMPLETE);

@@ -1,6 +1,7 @@
 package io.skep.control.orchestrator;
 
 import io.skep.control.model.Constraints;
+import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
@@ -523,6 +524,7 @@ public final class Updater implements Loop {
             return node != null
                     && !TaskStates.evictsTasks(node)
                     && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE
+                    && HostOptionSupport.fits(service.getSpec().getTask(), node)
                     && Constraints.match(
                             Constraints.of(service.getSpec().getTask().getPlacement()), node);
         }

@@ -105,6 +105,50 @@ class AccessGrantsTest {
         allow();
     }
 
+    private static ServiceSpec.Builder labelled(String label, String value) {
+        ServiceSpec.Builder spec = spec("shop", "shop_web");
+        spec.getAnnotationsBuilder().putLabels("io.skep." + label, value);
+        return spec;
+    }
+
+    @Test
+    void eachContainerOptionNeedsAGrant() {
+        assertNeeds("host-device:/dev/net/tun", labelled("devices", "/dev//net/tun:/dev/tun:rw"));
+        assertNeeds("host-device:acme.example/board=a", labelled("devices", "acme.example/board=a"));
+        assertNeeds("gpus:all", labelled("gpus", "all"));
+        assertNeeds("privileged", labelled("privileged", "TRUE"));
+        assertNeeds("shm-size:1024m", labelled("shm-size", "1g"));
+        assertNeeds("security-opt:seccomp=unconfined", labelled("security-opt", "seccomp:unconfined"));
+        assertNeeds("group-add:video", labelled("group-add", "video"));
+        assertNeeds("pid:host", labelled("pid", "host"));
+        assertNeeds("ipc:host", labelled("ipc", "host"));
+    }
+
+    @Test
+    void grantsForContainerOptionsCoverNoMoreThanTheyName() {
+        allow("host-device:/dev/dri", "host-device:/dev/ttyUSB*", "device:/dev/sda", "gpus:2", "shm-size:1g");
+
+        assertThat(create(labelled("devices", "/dev/dri/card0,/dev/ttyUSB3"))).isNull();
+        assertThat(create(labelled("gpus", "1"))).isNull();
+        assertThat(create(labelled("shm-size", "100m"))).isNull();
+        assertThat(create(labelled("devices", "/dev/dri,/dev/drive"))).endsWith("host-device:/dev/drive");
+        assertThat(create(labelled("devices", "/dev/sda:/dev/ttyUSB0"))).endsWith("host-device:/dev/sda");
+        assertThat(create(labelled("gpus", "all"))).endsWith("gpus:all");
+        assertThat(create(labelled("shm-size", "2g"))).endsWith("shm-size:2048m");
+        for (String grant :
+                List.of("host-device:sda", "host-device:/dev/a:/dev/b", "gpus:0", "pid:1", "ipc:host,none")) {
+            assertThatThrownBy(() -> Grants.validated(grant)).as(grant).isInstanceOf(IllegalArgumentException.class);
+        }
+    }
+
+    @Test
+    void anInactiveLabelNeedsAGrantOnlyWhenItChanges() {
+        Service stored = existing(labelled("devices", "/dev/sda"));
+
+        assertThat(update(stored, labelled("devices", "/dev/sda"))).isNull();
+        assertThat(update(stored, labelled("devices", "/dev/sda "))).endsWith("--allow host-device:/dev/sda");
+    }
+
     private static ServiceSpec.Builder image(String image) {
         return container(container -> container.setImage(image));
     }

@@ -1,29 +1,18 @@
 package io.skep.cli;
 
+import io.skep.common.DurationText;
 import java.time.Duration;
-import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** Parses durations such as {@code 90s}, {@code 1h30m} and {@code 7d} in options. */
 final class DurationConverter implements ITypeConverter<Duration> {
-    private static final Pattern PARTS =
-            Pattern.compile("(?:([0-9]{1,4})d)?(?:([0-9]{1,5})h)?(?:([0-9]{1,7})m)?(?:([0-9]{1,9})s)?");
-    private static final long[] SECONDS = {86_400, 3600, 60, 1};
-
     @Override
     public Duration convert(String text) {
-        Matcher parts = PARTS.matcher(text.equals("0") ? "0s" : text.toLowerCase(Locale.ROOT));
-        if (text.isEmpty() || !parts.matches()) {
-            throw new TypeConversionException("expected a duration such as 90s, 10m, 1h30m or 7d");
+        try {
+            return DurationText.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException(e.getMessage());
         }
-        long seconds = 0;
-        for (int i = 0; i < SECONDS.length; i++) {
-            String number = parts.group(i + 1);
-            seconds += number == null ? 0 : Long.parseLong(number) * SECONDS[i];
-        }
-        return Duration.ofSeconds(seconds);
     }
 }

@@ -48,6 +48,7 @@ public final class Main implements Runnable {
                 .addSubcommand(new CompletionCommand(terminal))
                 .addSubcommand(ConfigCommand.commandLine(terminal))
                 .addSubcommand(new DoctorCommand(terminal))
+                .addSubcommand(JobCommand.commandLine(terminal))
                 .addSubcommand(NetCommand.commandLine(terminal))
                 .addSubcommand(RegistryCommand.commandLine(terminal))
                 .addSubcommand(new RestoreCommand(terminal))

@@ -25,6 +25,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateServiceRequest;
+import io.skep.wire.UpdateStatus;
 import io.skep.wire.Version;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,7 +67,22 @@ public final class ServiceEndpoints {
                         && filters.matchesExactly("runtime", runtime(service.getSpec())));
         return Reply.json(JsonOut.array(
                 services,
-                (out, service) -> ServiceJson.write(out, service, withProgress ? taskCounts(state, service) : null)));
+                (out, service) -> ServiceJson.write(
+                        out, withScheduleStatus(service), withProgress ? taskCounts(state, service) : null)));
+    }
+
+    /** The docker CLI waits for the tasks of a job unless its update is complete, and a scheduled job gets none yet. */
+    private static Service withScheduleStatus(Service service) {
+        if (!service.hasSchedule()) {
+            return service;
+        }
+        return service.toBuilder()
+                .setUpdateStatus(UpdateStatus.newBuilder()
+                        .setState(UpdateStatus.UpdateState.COMPLETED)
+                        .setStartedAt(service.getMeta().getUpdatedAt())
+                        .setCompletedAt(service.getMeta().getUpdatedAt())
+                        .setMessage("the job runs on its schedule"))
+                .build();
     }
 
     private static String mode(ServiceSpec spec) {
@@ -128,7 +144,7 @@ public final class ServiceEndpoints {
         boolean defaults = call.strictFlag("insertDefaults");
         Service found = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
         Service service = defaults ? ServiceJson.withDefaults(found) : found;
-        return Reply.json(JsonOut.object(out -> ServiceJson.write(out, service, null)));
+        return Reply.json(JsonOut.object(out -> ServiceJson.write(out, withScheduleStatus(service), null)));
     }
 
     private Reply create(Call call) throws InterruptedException {

@@ -1,0 +1,76 @@
+package io.skep.cli.engine;
+
+import io.netty.buffer.ByteBufUtil;
+import io.netty.handler.codec.http.HttpContent;
+import io.skep.common.JsonView;
+import io.skep.http.ApiExchange;
+import io.skep.http.EngineConnection;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+
+/** Prints the response of a log endpoint as it arrives, whatever its size. */
+public final class LogStream {
+    private static final int STDOUT = 1;
+    private static final int ERROR_BYTES_MAX = 1 << 16;
+
+    private LogStream() {}
+
+    /** Prints the logs at an API path, or fails with the daemon's error. */
+    public static void print(DaemonClient daemon, String path, PrintWriter out, PrintWriter err) throws IOException {
+        try (EngineConnection connection = daemon.connect()) {
+            ApiExchange exchange = ApiExchange.send(connection, "GET", path, "application/json", new byte[0]);
+            if (exchange.status() != 200) {
+                throw new DaemonClient.RequestException(
+                        JsonView.read(exchange.readBody(ERROR_BYTES_MAX)).text("message"));
+            }
+            if (exchange.head().headers().get("Content-Type", "").endsWith("multiplexed-stream")) {
+                printFrames(new DataInputStream(new Body(exchange)), out, err);
+            } else {
+                new InputStreamReader(new Body(exchange), StandardCharsets.UTF_8).transferTo(out);
+            }
+            out.flush();
+        }
+    }
+
+    /** Each frame has the number of its stream, three unused bytes and its length. */
+    private static void printFrames(DataInputStream body, PrintWriter out, PrintWriter err) throws IOException {
+        for (int stream = body.read(); stream >= 0; stream = body.read()) {
+            body.skipNBytes(3);
+            PrintWriter target = stream == STDOUT ? out : err;
+            target.print(new String(body.readNBytes(body.readInt()), StandardCharsets.UTF_8));
+            target.flush();
+        }
+    }
+
+    private static final class Body extends InputStream {
+        private final ApiExchange exchange;
+        private ByteArrayInputStream part = new ByteArrayInputStream(new byte[0]);
+
+        Body(ApiExchange exchange) {
+            this.exchange = exchange;
+        }
+
+        private InputStream current() {
+            while (part.available() == 0 && exchange.next() instanceof HttpContent content) {
+                part = new ByteArrayInputStream(ByteBufUtil.getBytes(content.content()));
+                content.release();
+            }
+            return part;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return current().read();
+        }
+
+        @Override
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+            return current().read(buffer, offset, length);
+        }
+    }
+}

@@ -11,7 +11,7 @@ import java.security.SecureRandom;
 public final class RaftSeed {
     private RaftSeed() {}
 
-    /** Writes the state as the first snapshot. {@link RaftNode#forceNewCluster} then starts a new group from it. */
+    /** Writes the state as the first snapshot of a new group, whose only member is this manager. */
     public static void write(RaftSettings settings, ReplicatedStateMachine.Snapshot state) throws IOException {
         try (RaftDisk disk = new FileDisk(settings.directory())) {
             if (WriteAheadLog.exists(disk)) {
@@ -41,6 +41,8 @@ public final class RaftSeed {
                             RaftHardState.newBuilder()
                                     .setTerm(meta.getTerm())
                                     .setIncarnation(incarnation)
+                                    // A joining manager ignores a leader without a group.
+                                    .setGroup(random.nextLong(1, Long.MAX_VALUE))
                                     .build())
                     .close();
         }

@@ -65,6 +65,16 @@ final class RaftNodeTest {
     }
 
     @Test
+    void seededGroupTakesNewMembers() throws Exception {
+        ListStateMachine seed = new ListStateMachine();
+        seed.apply(1, bytes("seeded"));
+        RaftSeed.write(settings("a", "a:1"), seed.snapshot());
+        start("a", "a:1", RaftNode::open);
+        add("b");
+        await(() -> state("b").contains("seeded"));
+    }
+
+    @Test
     void threeNodesSurviveLeaderLoss() throws Exception {
         three();
         for (int i = 0; i < 200; i++) {

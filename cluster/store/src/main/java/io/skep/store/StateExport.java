@@ -21,7 +21,7 @@ public final class StateExport {
         return SnapshotCodec.read(in);
     }
 
-    /** Creates the Raft directory of a manager that starts with this state, as a forced new cluster. */
+    /** Creates the Raft directory of a manager that starts with this state, as the only one. */
     public static void seed(RaftSettings settings, ClusterState state) throws IOException {
         RaftSeed.write(settings, out -> SnapshotCodec.write(state, out));
     }

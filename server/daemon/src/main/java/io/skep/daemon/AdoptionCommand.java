@@ -5,6 +5,8 @@ import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.EngineException;
 import io.skep.common.NodeConditions;
 import io.skep.config.Configuration;
+import io.skep.config.Configuration.LogFormat;
+import io.skep.config.Configuration.LogLevel;
 import io.skep.config.ConfigurationException;
 import io.skep.daemon.adopt.HostAdoption;
 import io.skep.daemon.adopt.OfflineEngine;
@@ -33,6 +35,8 @@ final class AdoptionCommand {
             System.err.println("skepd: adopt is internal; use \"skep cluster adopt\"");
             return 2;
         }
+        // Standard error becomes the message of a failure.
+        StandardErrorLog.configure(new Configuration.Log(LogLevel.WARN, LogFormat.TEXT));
         try {
             String key = new String(System.in.readNBytes(KEY_BYTES_MAX), StandardCharsets.UTF_8).strip();
             new HostAdoption(

@@ -119,6 +119,7 @@ final class AdoptionLab implements AutoCloseable {
         inDatabase("echo before >/data/rows; chown 12:34 /data/rows; chmod 640 /data/rows; ln /data/rows /data/link");
         description = first().shell(DESCRIBE).expect();
         workerContainers = workerContainers();
+        assertWhole(false);
     }
 
     /** Runs Docker's command line on the first manager. */

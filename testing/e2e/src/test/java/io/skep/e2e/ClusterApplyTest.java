@@ -30,7 +30,6 @@ final class ClusterApplyTest {
     private final List<DebianHost> hosts = new ArrayList<>();
     private final DebianLab lab;
     private final ProvisionedLab laptop;
-    private Path packages = Path.of("");
 
     ClusterApplyTest() throws IOException {
         lab = new DebianLab("cla", "10.62.71");
@@ -42,8 +41,9 @@ final class ClusterApplyTest {
         CompletableFuture<Path> built = CompletableFuture.supplyAsync(DebianLab::packages, Thread::startVirtualThread);
         hosts.addAll(lab.addBare(1, 2, 3, 4));
         hosts.addAll(lab.addWithDocker(5));
-        packages = lab.laptop().resolve("packages");
-        lab.shell("mkdir packages; cp " + built.join() + "/*.deb packages").expect();
+        // The package is found beside cluster.yaml.
+        lab.shell("cp " + built.join() + "/*.deb .").expect();
+        laptop.installSkep("skep-client.tar.gz");
         host(5).shell("echo '" + DOCKER_SETTINGS + "' >/etc/docker/daemon.json").expect();
     }
 
@@ -73,7 +73,7 @@ final class ClusterApplyTest {
         laptop.run(
                 0,
                 "skep cluster init %s %s %s pi@%s %s".formatted(name(1), name(2), name(3), host(4).address(), name(5)));
-        assertThat(laptop.run(0, "skep cluster plan --package " + packages))
+        assertThat(laptop.run(0, "skep cluster plan"))
                 .contains(
                         name(1) + ": create the cluster",
                         name(2) + ": join as a manager",
@@ -82,8 +82,8 @@ final class ClusterApplyTest {
                         .status())
                 .isZero();
 
-        laptop.killApplyAt("joining as a manager", packages, "");
-        String output = laptop.apply(0, packages, "");
+        laptop.killApplyAt("joining as a manager", "");
+        String output = laptop.apply(0, "");
 
         assertThat(output.lines().filter(line -> line.contains("ready: runs tasks; overlay network")))
                 .hasSize(5);
@@ -116,7 +116,7 @@ final class ClusterApplyTest {
     void changesNothingTheSecondTime() {
         List<String> before = daemonStarts();
 
-        assertThat(laptop.apply(0, packages, "")).startsWith("No changes.");
+        assertThat(laptop.apply(0, "")).startsWith("No changes.");
 
         assertThat(daemonStarts()).isEqualTo(before);
         assertThat(laptop.run(0, "skep cluster status")).containsPattern(name(5) + " +worker +docker \\S+ +ready");
@@ -131,11 +131,11 @@ final class ClusterApplyTest {
                 "address: " + name(2) + ", role: manager, daemon: {labels: [\"a='; touch /hacked #\"]}",
                 "address: pi@" + host(4).address() + ", role: manager",
                 "address: " + name(5) + ", engine: docker");
-        assertThat(laptop.run(0, "skep cluster plan --package " + packages))
+        assertThat(laptop.run(0, "skep cluster plan"))
                 .contains("node " + name(3), "is not in the file")
                 .doesNotContain("drain");
 
-        laptop.apply(0, packages, "--prune");
+        laptop.apply(0, "--prune");
 
         assertThat(laptop.nodes())
                 .containsExactly(

@@ -30,7 +30,7 @@ final class ClusterFaultsTest {
 
     /** Returns a copy of the current packages, which a later build does not delete. */
     private static Path packages(DebianLab lab) {
-        lab.shell("mkdir current; cp " + DebianLab.packages() + "/skep-*64.* current")
+        lab.shell("mkdir current; cp " + DebianLab.packages() + "/*.deb current")
                 .expect();
         return lab.laptop().resolve("current");
     }
@@ -63,6 +63,8 @@ final class ClusterFaultsTest {
                 rm -r $home/packed/*
                 mv $home/old $home/packed/1000000000000000000
                 cp -r $old/bin $old/packaging $home/
+                # That release ignores SKEP_TRAIN.
+                echo '#!/bin/sh' >$home/bin/lib/train
                 install -m 755 $old/packaging/debian/{postinst,prerm,postrm} DEBIAN/
                 sed -i 's/^Version:.*/Version: 0.0.1/' DEBIAN/control
                 """.formatted(tree));
@@ -108,7 +110,7 @@ final class ClusterFaultsTest {
                     "skep cluster init "
                             + String.join(
                                     " ", hosts.stream().map(DebianHost::name).toList()));
-            laptop.apply(0, old, "");
+            laptop.apply(0, "--package " + old);
             hosts.forEach(host ->
                     host.dockerAsRoot("load", "-i", lab.image().toString()).expect());
             laptop.docker("service create --quiet --name web --mode global --no-resolve-image -p 8080:80 bb:1"
@@ -137,7 +139,7 @@ final class ClusterFaultsTest {
                         TimeUnit.MILLISECONDS);
 
                 laptop.docker("swarm update --autolock=true >/dev/null");
-                String failed = laptop.apply(1, broken, "");
+                String failed = laptop.apply(1, "--package " + broken);
                 laptop.docker("swarm update --autolock=false");
                 assertThat(failed).contains("the upgrade failed and was rolled back");
                 assertThat(failed.lines().filter(line -> line.endsWith(": upgrading")))
@@ -150,8 +152,8 @@ final class ClusterFaultsTest {
                         .orElseThrow()
                         .split(" ", -1)[0];
 
-                laptop.killApplyInInstallation(": upgrading", current);
-                List<String> order = laptop.apply(0, current, "")
+                laptop.killApplyInInstallation(": upgrading", "--package " + current);
+                List<String> order = laptop.apply(0, "--package " + current)
                         .lines()
                         .filter(line -> line.endsWith(": upgraded"))
                         .map(line -> line.substring(0, line.indexOf(':')))
@@ -182,9 +184,8 @@ final class ClusterFaultsTest {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = new ArrayList<>(lab.addBare(1, 2));
             hosts.addAll(lab.addWithDocker(3));
-            Path archive =
-                    Path.of(lab.shell("ls " + packages(lab) + "/*.tar.gz").expect());
-            laptop.installClient();
+            // Without --package, it installs itself on the hosts.
+            laptop.installSkep("skep-*64.tar.gz");
             hosts.get(1).shell("ufw allow 22/tcp; ufw --force enable").expect();
             hosts.get(1)
                     .shell("echo pi:secret | chpasswd; sed -i s/NOPASSWD:// /etc/sudoers.d/pi")
@@ -198,20 +199,20 @@ final class ClusterFaultsTest {
 
             laptop.write("", manager, "address: " + hosts.get(1).address(), docker);
             hosts.get(2).shell("systemctl stop ssh").expect();
-            laptop.killApplyAt(": opening the firewall", archive, "");
-            laptop.killApplyAt(": uploading", archive, "");
-            laptop.killApplyInInstallation(": installing Skep", archive);
-            laptop.killApplyAt(": creating the cluster", archive, "");
-            laptop.killApplyAt(": joining as a worker", archive, "");
-            assertThat(laptop.apply(1, archive, "")).contains(hosts.get(2).address() + ": unreachable");
+            laptop.killApplyAt(": opening the firewall", "");
+            laptop.killApplyAt(": uploading", "");
+            laptop.killApplyInInstallation(": installing Skep", "");
+            laptop.killApplyAt(": creating the cluster", "");
+            laptop.killApplyAt(": joining as a worker", "");
+            assertThat(laptop.apply(1, "")).contains(hosts.get(2).address() + ": unreachable");
             assertThat(laptop.nodes()).hasSize(2);
             hosts.get(2).shell("systemctl start ssh").expect();
-            laptop.killApplyAt(": configuring and starting the daemon", archive, "");
-            laptop.killApplyAt(": testing the routing mesh", archive, "");
-            laptop.apply(0, archive, "");
+            laptop.killApplyAt(": configuring and starting the daemon", "");
+            laptop.killApplyAt(": testing the routing mesh", "");
+            laptop.apply(0, "");
             assertThat(laptop.nodes()).hasSize(3).allMatch(node -> node.contains("Ready"));
             assertThat(laptop.docker("service ls -q")).isEmpty();
-            assertThat(laptop.run(0, "skep cluster plan --package " + archive)).isEqualTo("No changes.");
+            assertThat(laptop.run(0, "skep cluster plan")).isEqualTo("No changes.");
 
             String certificate =
                     "cat /etc/skep/certs/server-cert.pem /etc/docker/certs/server-cert.pem 2>/dev/null || true";
@@ -223,8 +224,8 @@ final class ClusterFaultsTest {
                     manager,
                     "address: 10.62.73.102",
                     "address: 10.62.73.103, engine: docker");
-            laptop.killApplyAt(": restarting with the new configuration", archive, "--renew-certificates");
-            laptop.apply(0, archive, "");
+            laptop.killApplyAt(": restarting with the new configuration", "--renew-certificates");
+            laptop.apply(0, "");
             assertThat(onEach(hosts, certificate)).doesNotContainAnyElementsOf(certificates);
             assertThat(laptop.nodes()).hasSize(3);
             for (int i = 1; i <= 2; i++) {
@@ -235,7 +236,7 @@ final class ClusterFaultsTest {
                         .isEqualTo("10.62.73.10" + (i + 1));
             }
             assertThat(laptop.run(0, "skep backup status --context home")).contains("/srv/backups");
-            assertThat(laptop.run(0, "skep cluster plan --package " + archive)).isEqualTo("No changes.");
+            assertThat(laptop.run(0, "skep cluster plan")).isEqualTo("No changes.");
 
             laptop.run(0, "skep cluster reset --yes --volumes");
             assertThat(hosts.get(0)
@@ -261,13 +262,18 @@ final class ClusterFaultsTest {
                                 + String.join(
                                         " ",
                                         hosts.stream().map(DebianHost::name).toList()));
-                long start = System.nanoTime();
-                laptop.apply(0, slow, "");
-                long installed = System.nanoTime();
-                assertThat(laptop.apply(0, slow, "")).startsWith("No changes.");
-                System.out.printf(
-                        "%d hosts: %.1f s from nothing, %.1f s without changes%n",
-                        count, (installed - start) / 1e9, (System.nanoTime() - installed) / 1e9);
+                lab.shell("sed -i '1a echo \"$*\" >>$HOME/ssh.log' bin/ssh").expect();
+                for (String run : List.of("from nothing", "without changes")) {
+                    long start = System.nanoTime();
+                    String output = laptop.apply(0, "--package " + slow);
+                    double seconds = (System.nanoTime() - start) / 1e9;
+                    assertThat(output.startsWith("No changes.")).isEqualTo(run.equals("without changes"));
+                    String commands = lab.shell(
+                                    "grep -o -- '-- clt[0-9]*' ssh.log | sort | uniq -c | awk '{ print $1 }' | sort -n | xargs; rm ssh.log")
+                            .expect();
+                    System.out.printf(
+                            "%d hosts %s: %.1f s; ssh commands per host: %s%n", count, run, seconds, commands);
+                }
                 assertThat(laptop.nodes()).hasSize(count);
             }
         }

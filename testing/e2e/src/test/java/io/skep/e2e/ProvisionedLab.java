@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -17,13 +16,14 @@ record ProvisionedLab(DebianLab lab) {
         return result.out().strip();
     }
 
-    String apply(int status, Path packages, String options) {
-        return run(status, "skep cluster apply --package " + packages + " " + options);
+    String apply(int status, String options) {
+        return run(status, "skep cluster apply " + options);
     }
 
-    /** Makes {@code skep} that of the client archive, outside the checkout. */
-    void installClient() {
-        lab.shell("tar -xf " + DebianLab.packages() + "/skep-client.tar.gz; ln -s ../skep-client/bin/skep bin/")
+    /** Unpacks one of {@link DebianLab#packages}, whose {@code skep} then replaces that of the checkout. */
+    void installSkep(String archive) {
+        lab.shell("mkdir installed; tar -C installed --strip-components=1 -xf " + DebianLab.packages() + "/" + archive
+                        + "; ln -s ../installed/bin/skep bin/")
                 .expect();
     }
 
@@ -48,23 +48,22 @@ record ProvisionedLab(DebianLab lab) {
     }
 
     /** Starts an apply, and kills it with its ssh processes once a progress line has the text. */
-    void killApplyAt(String text, Path packages, String options) {
-        killApply(text, packages, options, _ -> {});
+    void killApplyAt(String text, String options) {
+        killApply(text, options, _ -> {});
     }
 
     /** Kills an apply once the host whose progress line has the text is in the middle of its installation. */
-    void killApplyInInstallation(String text, Path packages) {
+    void killApplyInInstallation(String text, String options) {
         killApply(
                 text,
-                packages,
-                "",
+                options,
                 line -> lab.shell("timeout 120 ssh " + line.substring(0, line.indexOf(':'))
                                 + " 'until [ -e /var/lib/skep-cluster/installing ]; do sleep 0.1; done'")
                         .expect());
     }
 
-    private void killApply(String text, Path packages, String options, Consumer<String> beforeKill) {
-        Shell.Result result = lab.follow("exec skep cluster apply --package " + packages + " " + options, line -> {
+    private void killApply(String text, String options, Consumer<String> beforeKill) {
+        Shell.Result result = lab.follow("exec skep cluster apply " + options, line -> {
             if (line.contains(text)) {
                 beforeKill.accept(line);
             }

@@ -79,10 +79,11 @@ final class AdoptedSwarm {
         }
     }
 
-    void promote(String id, Duration timeout) throws IOException {
+    /** The host's own answer counts, because the leader lists a new member as reachable before it has responded. */
+    void promote(AdoptionHost host, Duration timeout) throws IOException {
         HostTasks.await(timeout, () -> {
-            set(id, "Role", "manager");
-            JsonView node = node(id);
+            set(host.nodeId(), "Role", "manager");
+            JsonView node = new AdoptedSwarm(host.api()).node(host.nodeId());
             return node.text("ManagerStatus", "Reachability").equals("reachable")
                     ? ""
                     : name(node) + " has not joined the quorum";

@@ -150,7 +150,7 @@ public final class Adoption {
                 swarm.awaitWorkers(journal, timeout);
             } else {
                 hosts.status(host, "promoting");
-                swarm.promote(node.id(), timeout);
+                swarm.promote(host, timeout);
             }
             hosts.status(host, "Skep manager");
         }

@@ -93,7 +93,7 @@ public final class AdoptionUndo {
         swarm.releaseServices();
         for (AdoptionHost host : others) {
             hosts.status(host, "promoting");
-            swarm.promote(host.nodeId(), timeout);
+            swarm.promote(host, timeout);
         }
         swarm.restoreAvailability(journal);
         warnIfFails(() -> swarm.awaitWorkers(journal, timeout));

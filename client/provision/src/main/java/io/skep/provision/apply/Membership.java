@@ -147,7 +147,10 @@ final class Membership {
         if (joins || host.has(HostStep.INIT) || host.has(HostStep.PROMOTE)) {
             await(id, ClusterNode::isHealthy, "is not ready");
             if (host.host().isManager()) {
-                HostTasks.await(timeout, () -> SwarmFacts.read(api).manager() ? "" : "the manager has not started");
+                // The leader lists a new member as reachable before it has responded.
+                String own = id;
+                HostTasks.await(
+                        timeout, () -> new ManagerApi(api).node(own).isHealthy() ? "" : "the manager has not started");
             }
         }
     }

@@ -20,17 +20,43 @@ import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.compressors.CompressorStreamFactory;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A package from {@code bin/package} that includes Java: a Debian package or an archive.
- *
- * @param format {@code deb} or {@code tar.gz}
- * @param architecture {@code x64} or {@code arm64}
- * @param build the name of its directory in {@code program}
- */
-public record SkepPackage(Path path, String format, String architecture, String build) {
+/** A package from {@code bin/package} that includes Java: a Debian package or an archive. */
+public final class SkepPackage {
     private static final Pattern FILE_NAME = Pattern.compile("skep.*[-_](amd64|x64|arm64)\\.(deb|tar\\.gz)");
     private static final Pattern PROGRAM =
             Pattern.compile("(?:\\./)?(?:usr/lib/skep/packed|skep/program)/([\\w.+~-]+)/.*");
+
+    private final Path path;
+    private final String format;
+    private final String architecture;
+    private final String build;
+    private @Nullable String sha256;
+
+    public SkepPackage(Path path, String format, String architecture, String build) {
+        this.path = path;
+        this.format = format;
+        this.architecture = architecture;
+        this.build = build;
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    /** Returns {@code deb} or {@code tar.gz}. */
+    public String format() {
+        return format;
+    }
+
+    /** Returns {@code x64} or {@code arm64}. */
+    public String architecture() {
+        return architecture;
+    }
+
+    /** Returns the name of its directory in {@code program}. */
+    public String build() {
+        return build;
+    }
 
     /** Reads a package, or all packages in a directory. */
     public static List<SkepPackage> find(Path path) throws IOException {
@@ -118,11 +144,16 @@ public record SkepPackage(Path path, String format, String architecture, String 
         return build.matches("\\d{19}") && other.matches("\\d{19}") && build.compareTo(other) < 0;
     }
 
-    String sha256() throws IOException {
+    /** Reads the file once, however many hosts get it. */
+    synchronized String sha256() throws IOException {
+        if (sha256 != null) {
+            return sha256;
+        }
         try (DigestInputStream in = new DigestInputStream(Files.newInputStream(path), Digests.sha256())) {
             in.transferTo(OutputStream.nullOutputStream());
             String actual = HexFormat.of().formatHex(in.getMessageDigest().digest());
             verify(actual);
+            sha256 = actual;
             return actual;
         }
     }

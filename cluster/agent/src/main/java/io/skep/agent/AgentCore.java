@@ -22,7 +22,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,7 +88,13 @@ public final class AgentCore {
 
     /** Connects to a certain manager, on any thread. */
     private ManagerTransport.Connection connectBulk(String managerId) throws IOException {
-        Peer manager = Stream.concat(Stream.ofNullable(localManager.peer()), managers.all().stream())
+        Peer own = localManager.peer();
+        ManagerTransport.Connection local =
+                own != null && own.getNodeId().equals(managerId) ? localManager.openInProcess() : null;
+        if (local != null) {
+            return local;
+        }
+        Peer manager = managers.all().stream()
                 .filter(peer -> peer.getNodeId().equals(managerId))
                 .findFirst()
                 .orElseThrow(() -> new IOException("the address of manager " + managerId + " is unknown"));

@@ -12,8 +12,12 @@ import io.skep.wire.LogSubscriptionOptions;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.SubscribeLogsMessage;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The API's interface to the cluster, available on every manager: linearizable local reads, and writes forwarded to the
@@ -43,6 +47,33 @@ public interface ClusterAccess {
 
     /** Calls the watcher for each commit on this manager, in order. The watcher must not block. */
     AutoCloseable watch(Consumer<Commit> watcher);
+
+    /** Waits until {@link #localState} meets a condition or the time is up, and returns it in either case. */
+    default ClusterState awaitLocalState(Predicate<ClusterState> condition, Duration timeout)
+            throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        Semaphore commits = new Semaphore(0);
+        AutoCloseable watch = watch(_ -> commits.release());
+        try {
+            ClusterState state = localState();
+            while (!condition.test(state) && deadline - System.nanoTime() > 0) {
+                var _ = commits.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+                commits.drainPermits();
+                state = localState();
+            }
+            return state;
+        } finally {
+            end(watch);
+        }
+    }
+
+    private static void end(AutoCloseable watch) {
+        try {
+            watch.close();
+        } catch (Exception e) {
+            throw new IllegalStateException("failed to end a watch", e);
+        }
+    }
 
     /**
      * Streams log lines of tasks until their nodes are done, or the returned handle is closed.

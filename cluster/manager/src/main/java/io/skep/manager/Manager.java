@@ -2,6 +2,7 @@ package io.skep.manager;
 
 import com.google.common.net.HostAndPort;
 import io.grpc.Deadline;
+import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.BlockingClientCall;
@@ -23,10 +24,12 @@ import io.skep.manager.rpc.CallerIdentityFilter;
 import io.skep.manager.rpc.Causes;
 import io.skep.manager.rpc.ConnectionLiveness;
 import io.skep.manager.rpc.GrpcRaftTransport;
+import io.skep.manager.rpc.InProcessChannel;
 import io.skep.manager.rpc.ManagerEnvironment;
 import io.skep.manager.rpc.ManagerTls;
 import io.skep.manager.rpc.NettyPeerChannels;
 import io.skep.manager.rpc.NetworkTransport;
+import io.skep.manager.rpc.RpcCaller;
 import io.skep.manager.rpc.TcpLivenessMonitor;
 import io.skep.manager.rpc.VirtualThreadScheduler;
 import io.skep.raft.RaftLimits;
@@ -429,6 +432,13 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     @Override
     public BlockingClientCall<NodeRequest, NodeAnswer> callNode(NodeRequest first) throws InterruptedException {
         return nodeCaller().call(first, consensus.members());
+    }
+
+    /** Opens a channel for this node's own agent that bypasses the network. The caller shuts it down. */
+    public ManagedChannel openInProcess() {
+        return new InProcessChannel(
+                plane.services(),
+                new RpcCaller(self, InetAddress.getLoopbackAddress().getHostAddress(), null, false));
     }
 
     private NodeCaller nodeCaller() {

@@ -811,6 +811,12 @@ final class RunningNode implements AutoCloseable {
                     .filter(peer -> !peer.getNodeId().equals(nodeId()))
                     .toList();
         }
+
+        @Override
+        public ManagerTransport.@Nullable Connection openInProcess() {
+            Manager running = manager;
+            return running == null ? null : ManagerTransport.Connection.of(running.openInProcess());
+        }
     }
 
     private NodeDescription describe() {

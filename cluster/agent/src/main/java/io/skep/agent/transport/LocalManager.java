@@ -15,4 +15,9 @@ public interface LocalManager {
      * may be the only managers that can tell the node its role.
      */
     List<Peer> otherManagers();
+
+    /** Opens a connection to it that bypasses the network, or returns null if that is not possible. */
+    default ManagerTransport.@Nullable Connection openInProcess() {
+        return null;
+    }
 }

@@ -22,11 +22,16 @@ import org.jspecify.annotations.Nullable;
  * Connects the source and the target of a volume move, which both call this manager because either may be behind NAT.
  *
  * <p>A node is accepted only with its own operation of a move's current attempt, and the connection ends with that
- * attempt. Nodes accept no connections, so there is no other way to a volume's data. A frame is requested only when its
- * receiver is ready, so nothing is buffered.
+ * attempt. Nodes accept no connections, so there is no other way to a volume's data. Frames are requested only while
+ * their receiver is ready, so a move buffers about a megabyte.
  */
 public final class VolumeRelay {
     private static final int PEER_TIMEOUT_SECONDS = 30;
+
+    /** These two keep several frames in flight, which saves a wake-up and a system call for most of them. */
+    private static final int FRAMES_AHEAD = 4;
+
+    private static final int QUEUED_BYTES_MAX = 512 << 10;
 
     private final Supplier<CompletableFuture<ClusterState>> read;
     private final Supplier<ClusterState> localState;
@@ -52,6 +57,7 @@ public final class VolumeRelay {
     StreamObserver<VolumeFrame> accept(String nodeId, ServerCallStreamObserver<VolumeFrame> out) {
         NodeStream stream = new NodeStream(nodeId, out);
         out.disableAutoRequest();
+        out.setOnReadyThreshold(QUEUED_BYTES_MAX);
         out.setOnCancelHandler(stream::onCompleted);
         out.setOnReadyHandler(stream::onReady);
         out.request(1);
@@ -81,8 +87,8 @@ public final class VolumeRelay {
         private String key = "";
         private @Nullable NodeStream peer;
 
-        /** Whether this node's next frame has yet to be requested. */
-        private boolean held = true;
+        /** How many of this node's next frames have yet to be requested. */
+        private int held = FRAMES_AHEAD;
 
         private boolean closed;
 
@@ -102,7 +108,7 @@ public final class VolumeRelay {
                 if (peer != null) {
                     if (!closed) {
                         peer.out.onNext(frame);
-                        held = true;
+                        held++;
                         peer.onReady();
                     }
                     return;
@@ -159,12 +165,13 @@ public final class VolumeRelay {
             }
         }
 
-        /** Requests the peer's next frame if this node can take it. */
+        /** Requests the peer's next frames if this node can take them. */
         void onReady() {
             synchronized (VolumeRelay.this) {
-                if (!closed && peer != null && peer.held && out.isReady()) {
-                    peer.held = false;
-                    peer.out.request(1);
+                if (!closed && peer != null && peer.held > 0 && out.isReady()) {
+                    int frames = peer.held;
+                    peer.held = 0;
+                    peer.out.request(frames);
                 }
             }
         }

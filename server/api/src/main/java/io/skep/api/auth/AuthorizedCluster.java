@@ -20,8 +20,10 @@ import io.skep.wire.LogSubscriptionOptions;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.SubscribeLogsMessage;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -109,6 +111,13 @@ final class AuthorizedCluster implements ClusterAccess {
     @Override
     public AutoCloseable watch(Consumer<Commit> watcher) {
         throw new UnsupportedOperationException("watches are not supported for API callers; use /events");
+    }
+
+    @Override
+    public ClusterState awaitLocalState(Predicate<ClusterState> condition, Duration timeout)
+            throws InterruptedException {
+        var _ = whole.awaitLocalState(state -> condition.test(visible(state, rules.get())), timeout);
+        return localState();
     }
 
     @Override

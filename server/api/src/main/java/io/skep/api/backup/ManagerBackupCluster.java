@@ -12,9 +12,11 @@ import io.skep.wire.Command;
 import io.skep.wire.UpdateBackups;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Gives backups access to this node's manager and to its copy of the cluster registry. */
@@ -50,6 +52,12 @@ public final class ManagerBackupCluster implements BackupCluster {
     @Override
     public ClusterState localState() {
         return cluster.localState();
+    }
+
+    @Override
+    public ClusterState awaitLocalState(Predicate<ClusterState> condition, Duration timeout)
+            throws InterruptedException {
+        return cluster.awaitLocalState(condition, timeout);
     }
 
     @Override

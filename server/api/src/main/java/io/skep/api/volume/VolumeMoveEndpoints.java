@@ -16,13 +16,13 @@ import io.skep.store.Kind;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeRecord;
+import java.time.Duration;
 import java.util.Locale;
 
 /** {@code /skep/volumes/{name}/move}: starts, follows and cancels the move of a volume. A Skep extension. */
 final class VolumeMoveEndpoints {
     private static final String PATH = "/skep/volumes/{name}/move";
-    private static final int POLL_MILLIS = 50;
-    private static final int POLLS_MAX = 200;
+    private static final Duration WAIT_MAX = Duration.ofSeconds(10);
 
     private final ClusterProvider clusterProvider;
 
@@ -61,13 +61,8 @@ final class VolumeMoveEndpoints {
         String name = ClusterVolumeEndpoints.name(call);
         String after = call.query("after");
         ClusterAccess cluster = clusterProvider.cluster();
-        // Callers other than administrators cannot watch the state.
-        for (int i = 0;
-                i < POLLS_MAX
-                        && !after.isEmpty()
-                        && version(cluster.localState(), name).equals(after);
-                i++) {
-            Thread.sleep(POLL_MILLIS);
+        if (!after.isEmpty()) {
+            var _ = cluster.awaitLocalState(state -> !version(state, name).equals(after), WAIT_MAX);
         }
         return reply(cluster.read(), name);
     }

@@ -26,7 +26,6 @@ import java.util.stream.Stream;
  */
 final class VolumeRemoval {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final ClusterProvider clusterProvider;
     private final NodeVolumes nodes;
@@ -136,25 +135,29 @@ final class VolumeRemoval {
 
     /** Waits for the tasks of a service that was just removed. */
     private void awaitUnmounted(Node node) throws InterruptedException {
-        long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
-        while (true) {
-            ClusterState latest = clusterProvider.cluster().localState();
-            List<Task> users = latest.tasksOfNode(node.getId()).stream()
-                    .filter(task -> !TaskStates.isStopped(latest, task)
-                            && NamedMount.of(task).stream()
-                                    .anyMatch(mount -> mount.name().equals(name)))
-                    .toList();
-            if (users.isEmpty()) {
-                return;
-            }
-            if (users.stream().anyMatch(TaskStates::isDesired) || System.nanoTime() - deadline > 0) {
-                throw new ApiException(
-                        409,
-                        "volume " + name + " is in use by task " + DisplayFormat.name(users.getFirst()) + " on node "
-                                + DisplayFormat.name(node) + "; try again when it has stopped");
-            }
-            Thread.sleep(POLL_INTERVAL);
+        ClusterState latest = clusterProvider
+                .cluster()
+                .awaitLocalState(
+                        each -> {
+                            List<Task> users = users(each, node);
+                            return users.isEmpty() || users.stream().anyMatch(TaskStates::isDesired);
+                        },
+                        STOP_TIMEOUT);
+        List<Task> users = users(latest, node);
+        if (!users.isEmpty()) {
+            throw new ApiException(
+                    409,
+                    "volume " + name + " is in use by task " + DisplayFormat.name(users.getFirst()) + " on node "
+                            + DisplayFormat.name(node) + "; try again when it has stopped");
         }
+    }
+
+    private List<Task> users(ClusterState latest, Node node) {
+        return latest.tasksOfNode(node.getId()).stream()
+                .filter(task -> !TaskStates.isStopped(latest, task)
+                        && NamedMount.of(task).stream()
+                                .anyMatch(mount -> mount.name().equals(name)))
+                .toList();
     }
 
     private void delete(Node node) throws InterruptedException {

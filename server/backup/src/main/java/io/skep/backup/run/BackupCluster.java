@@ -5,7 +5,9 @@ import io.skep.store.ClusterState;
 import io.skep.wire.UpdateBackups;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** What backups need from the manager on which they run. Methods throw {@code CommandException} without a quorum. */
 public interface BackupCluster {
@@ -14,6 +16,9 @@ public interface BackupCluster {
 
     /** Returns this manager's latest state, without waiting. */
     ClusterState localState();
+
+    /** Waits until {@link #localState} meets a condition or the time is up, and returns it in either case. */
+    ClusterState awaitLocalState(Predicate<ClusterState> condition, Duration timeout) throws InterruptedException;
 
     /** Runs a command, and returns the ID in its result. */
     String execute(UpdateBackups.Builder change);

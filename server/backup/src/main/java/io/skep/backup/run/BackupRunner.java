@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,8 +38,7 @@ public final class BackupRunner {
     public static final String STATE_FILE = "cluster.age";
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupRunner.class);
-    private static final Duration POLL = Duration.ofMillis(100);
-    private static final int POLLS_PER_READ = 100;
+    private static final Duration READ_PERIOD = Duration.ofSeconds(10);
 
     /** One per process, as the staging directory is. */
     private static final ReentrantLock STAGING = new ReentrantLock();
@@ -111,19 +111,22 @@ public final class BackupRunner {
 
     /** The leader ends every job in time. The occasional read fails if this manager has stopped or is cut off. */
     private VolumeJob await(String name, String jobId) throws InterruptedException {
-        for (int poll = 1; ; poll++) {
-            ClusterState state = poll % POLLS_PER_READ == 0 ? cluster.read() : cluster.localState();
+        Predicate<ClusterState> ended = state -> {
             VolumeRecord volume = state.volumes().get(name);
-            if (volume == null || !volume.getJob().getId().equals(jobId)) {
-                throw new CommandException(
-                        Code.FAILED_PRECONDITION,
-                        "volume " + name + " was removed, or another backup or restore of it has started");
-            }
-            if (!VolumeJobs.isActive(volume)) {
-                return volume.getJob();
-            }
-            Thread.sleep(POLL);
+            return volume == null || !volume.getJob().getId().equals(jobId) || !VolumeJobs.isActive(volume);
+        };
+        ClusterState state = cluster.awaitLocalState(ended, READ_PERIOD);
+        while (!ended.test(state)) {
+            var _ = cluster.read();
+            state = cluster.awaitLocalState(ended, READ_PERIOD);
         }
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume == null || !volume.getJob().getId().equals(jobId)) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "volume " + name + " was removed, or another backup or restore of it has started");
+        }
+        return volume.getJob();
     }
 
     private Result runHere(String kind, ClusterState state) throws InterruptedException {

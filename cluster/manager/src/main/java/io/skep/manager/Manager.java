@@ -1,6 +1,7 @@
 package io.skep.manager;
 
 import com.google.common.net.HostAndPort;
+import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -11,6 +12,8 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.PeerClock;
 import io.skep.common.NodeCondition;
+import io.skep.common.Timings;
+import io.skep.common.Timings.Operation;
 import io.skep.control.command.FeatureGate;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.IdSource;
@@ -39,6 +42,7 @@ import io.skep.store.Commit;
 import io.skep.store.Consensus.Leadership;
 import io.skep.store.Consensus.Member;
 import io.skep.store.RaftConsensus;
+import io.skep.store.StateMachine;
 import io.skep.store.Store;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
@@ -49,6 +53,7 @@ import io.skep.wire.NodeRequest;
 import io.skep.wire.Peer;
 import io.skep.wire.SubscribeLogsMessage;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
@@ -95,6 +100,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     private final ManagerSettings settings;
     private final NodeIdentity self;
     private final Store store = new Store();
+    private final Timings timings = new Timings();
     private final EventLoopGroup eventLoops;
     private final VirtualThreadScheduler executor = new VirtualThreadScheduler("skep-timer");
     private final ScheduledThreadPoolExecutor control = new ScheduledThreadPoolExecutor(
@@ -113,6 +119,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         this.peers = new NettyPeerChannels(settings.identity(), eventLoops, executor);
         this.transport = new GrpcRaftTransport(peers);
         this.consensus = openLog();
+        consensus.onCommit(startNanos -> timings.finished(Operation.RAFT_COMMIT, "", startNanos));
         IdSource ids = new RandomIds();
         InstantSource clock = settings.identity().clock();
         control.setRemoveOnCancelPolicy(true);
@@ -145,6 +152,28 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 .addService(plane.withAuthorization(transport))
                 .addService(plane.withAuthorization(new BlobRelay(store::state, consensus, this::nodeCaller, executor)))
                 .build();
+    }
+
+    private record TimedStateMachine(Store store, Timings timings) implements StateMachine {
+        @Override
+        public void apply(long index, ByteString entry) {
+            store.apply(index, entry);
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            Snapshot snapshot = store.snapshot();
+            return out -> {
+                long startNanos = System.nanoTime();
+                snapshot.writeTo(out);
+                timings.finished(Operation.RAFT_SNAPSHOT, "", startNanos);
+            };
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            store.restore(in);
+        }
     }
 
     /** Detects dead connections through TCP keepalive or, without epoll, through gRPC pings, which cost more. */
@@ -196,12 +225,13 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 settings.raftKeys(),
                 settings.raftTiming(),
                 RaftLimits.DEFAULT);
+        StateMachine machine = new TimedStateMachine(store, timings);
         try {
             return switch (settings.start()) {
-                case Start.Bootstrap bootstrap -> RaftConsensus.bootstrap(raft, transport, store);
-                case Start.Join join -> RaftConsensus.join(raft, transport, store);
-                case Start.Restart restart -> RaftConsensus.open(raft, transport, store);
-                case Start.ForceNewCluster force -> RaftConsensus.forceNewCluster(raft, transport, store);
+                case Start.Bootstrap bootstrap -> RaftConsensus.bootstrap(raft, transport, machine);
+                case Start.Join join -> RaftConsensus.join(raft, transport, machine);
+                case Start.Restart restart -> RaftConsensus.open(raft, transport, machine);
+                case Start.ForceNewCluster force -> RaftConsensus.forceNewCluster(raft, transport, machine);
             };
         } catch (IOException | RuntimeException e) {
             var _ = eventLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
@@ -249,6 +279,10 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     /** Returns the node id of this manager. */
     public String nodeId() {
         return self.nodeId();
+    }
+
+    public Timings timings() {
+        return timings;
     }
 
     /** Returns the port that it serves on. */
@@ -313,7 +347,10 @@ public final class Manager implements ClusterAccess, AutoCloseable {
 
     @Override
     public ClusterState read() {
-        return awaitLeader(plane.read());
+        long startNanos = System.nanoTime();
+        ClusterState state = awaitLeader(plane.read());
+        timings.finished(Operation.STORE_READ, "", startNanos);
+        return state;
     }
 
     @Override
@@ -329,11 +366,14 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         } catch (CommandException _) {
             requireSupported(read(), command);
         }
+        long startNanos = System.nanoTime();
         CompletableFuture<CommittedResult> answer = plane.execute(command);
         if (consensus.members().size() == 1) {
             failFastOnDiskFailure(answer);
         }
-        return awaitLeader(answer).result();
+        CommandResult result = awaitLeader(answer).result();
+        timings.finished(Operation.STORE_WRITE, "", startNanos);
+        return result;
     }
 
     /** The only manager need not wait for another leader, only for a few retries of its own disk. */

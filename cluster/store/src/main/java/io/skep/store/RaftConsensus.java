@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.LongConsumer;
 
 /** Implements {@link Consensus} with Skep's Raft library. {@link RaftNode} documents its threads and bounds. */
 public final class RaftConsensus implements Consensus {
     private final RaftNode node;
+    private volatile LongConsumer commitListener = _ -> {};
 
     private RaftConsensus(RaftNode node) {
         this.node = node;
@@ -68,6 +70,11 @@ public final class RaftConsensus implements Consensus {
         node.learnAddress(nodeId, address);
     }
 
+    /** Sets the listener that gets, for each committed proposal, the {@link System#nanoTime()} at which it was made. */
+    public void onCommit(LongConsumer listener) {
+        commitListener = listener;
+    }
+
     /** Returns why a write to the log failed, if one did in the last few seconds. */
     public Optional<String> diskFailure() {
         return node.diskFailure();
@@ -103,7 +110,10 @@ public final class RaftConsensus implements Consensus {
 
     @Override
     public CompletableFuture<Long> propose(long term, ByteString entry) {
-        return translated(node.propose(term, entry));
+        long startNanos = System.nanoTime();
+        CompletableFuture<Long> committed = node.propose(term, entry);
+        var _ = committed.thenRun(() -> commitListener.accept(startNanos));
+        return translated(committed);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.skep.common.EngineException;
 import io.skep.common.NodeConditions;
+import io.skep.common.Timings;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.ContainerdProcess;
 import io.skep.containerd.LayerStore;
@@ -118,6 +119,7 @@ public final class Engine implements AutoCloseable {
     private final NodeConditions conditions;
     private final CgroupParent cgroupParent;
     private final EngineEvents events = new EngineEvents();
+    private final Timings timings = new Timings();
     private final @Nullable ContainerdProcess process;
     private final String socket;
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
@@ -339,6 +341,7 @@ public final class Engine implements AutoCloseable {
                 executor,
                 timer,
                 events::publish,
+                timings,
                 new AtomicBoolean());
         ImageUseTimes imageUses = new ImageUseTimes(root.resolve("image-uses"), InstantSource.system());
         Containers containers = new Containers(
@@ -357,6 +360,7 @@ public final class Engine implements AutoCloseable {
                 registries,
                 image -> peers.lookup(image),
                 InstantSource.system(),
+                timings,
                 events::publish);
         return new Components(
                 parts,
@@ -392,6 +396,10 @@ public final class Engine implements AutoCloseable {
     /** Returns what happens to the parts of the engine. */
     public EngineEvents events() {
         return events;
+    }
+
+    public Timings timings() {
+        return timings;
     }
 
     /** Returns the containers; waits for the engine to start. */

@@ -1,6 +1,8 @@
 package io.skep.image;
 
 import io.skep.common.EngineException;
+import io.skep.common.Timings;
+import io.skep.common.Timings.Operation;
 import io.skep.engine.record.ImageDescriptor;
 import io.skep.engine.record.ImagePlatform;
 import io.skep.image.ImageStore.NameRecord;
@@ -36,14 +38,21 @@ public final class ImageDistribution {
     private final ImagePull pull;
     private final ImagePush push;
     private final ImageEvents events;
+    private final Timings timings;
 
     ImageDistribution(
-            ImageStore store, DistributionClient registries, ImagePull pull, ImagePush push, ImageEvents events) {
+            ImageStore store,
+            DistributionClient registries,
+            ImagePull pull,
+            ImagePush push,
+            ImageEvents events,
+            Timings timings) {
         this.store = store;
         this.registries = registries;
         this.pull = pull;
         this.push = push;
         this.events = events;
+        this.timings = timings;
     }
 
     /**
@@ -55,7 +64,9 @@ public final class ImageDistribution {
     public void pull(String name, String platform, String registryAuth, Consumer<ImageProgress> progress)
             throws InterruptedException {
         Reference reference = ImageNames.parseOrLatest(name);
+        long startNanos = System.nanoTime();
         pull.pull(reference, name, platform, credentials(registryAuth), progress);
+        timings.finished(Operation.IMAGE_ACTION, "pull", startNanos);
         Map<String, String> labels = store.search(reference.canonical())
                 .map(image -> image.variant().labels())
                 .orElse(Map.of());

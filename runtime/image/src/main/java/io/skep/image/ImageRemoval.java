@@ -1,6 +1,8 @@
 package io.skep.image;
 
 import io.skep.common.EngineException;
+import io.skep.common.Timings;
+import io.skep.common.Timings.Operation;
 import io.skep.engine.record.ImageDeletion;
 import io.skep.engine.record.ImagePruneReport;
 import io.skep.image.ImageStore.NameRecord;
@@ -27,12 +29,14 @@ public final class ImageRemoval {
     private final ImageUsers users;
     private final ImageQueries queries;
     private final ImageEvents events;
+    private final Timings timings;
 
-    ImageRemoval(ImageStore store, ImageUsers users, ImageQueries queries, ImageEvents events) {
+    ImageRemoval(ImageStore store, ImageUsers users, ImageQueries queries, ImageEvents events, Timings timings) {
         this.store = store;
         this.users = users;
         this.queries = queries;
         this.events = events;
+        this.timings = timings;
     }
 
     /**
@@ -44,6 +48,13 @@ public final class ImageRemoval {
      * @param force whether to proceed although a stopped container uses the image, or an ID has several tags
      */
     public synchronized List<ImageDeletion> remove(String name, boolean force) {
+        long startNanos = System.nanoTime();
+        List<ImageDeletion> deletions = removeNameOrImage(name, force);
+        timings.finished(Operation.IMAGE_ACTION, "delete", startNanos);
+        return deletions;
+    }
+
+    private List<ImageDeletion> removeNameOrImage(String name, boolean force) {
         ResolvedImage image = store.find(name);
         Optional<NameRecord> requested = nameRecord(image, name);
         List<User> containers = Variant.usersOf(image.variants(), users.users());

@@ -2,6 +2,7 @@ package io.skep.image;
 
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
+import io.skep.common.Timings;
 import io.skep.engine.record.Config;
 import io.skep.image.ImageStore.ResolvedImage;
 import io.skep.image.distribution.DistributionClient;
@@ -45,6 +46,7 @@ public final class Images {
             DistributionClient registries,
             ImagePeers peers,
             InstantSource clock,
+            Timings timings,
             Consumer<EngineEvent> events) {
         this.store = store;
         this.clock = clock;
@@ -52,13 +54,14 @@ public final class Images {
         RecentManifests recent = new RecentManifests();
         archives = new ImageArchives(store, clock);
         queries = new ImageQueries(store, users);
-        removal = new ImageRemoval(store, users, queries, this.events);
+        removal = new ImageRemoval(store, users, queries, this.events, timings);
         distribution = new ImageDistribution(
                 store,
                 registries,
                 new ImagePull(store, registries, peers, recent),
                 new ImagePush(store, registries),
-                this.events);
+                this.events,
+                timings);
         builds = new BuildImages(store, archives, this.events);
         registry = new RegistryStore(store, registries, clock);
         peerBlobs = new PeerBlobProvider(store, recent, registry);

@@ -10,6 +10,7 @@ import io.skep.common.Digests;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.RegistrySettings;
+import io.skep.common.Timings;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.LayerStore;
@@ -113,6 +114,7 @@ final class ImagesTest {
                 new DistributionClient(settings, Map.of()),
                 peers,
                 InstantSource.system(),
+                new Timings(),
                 events::add);
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.Digests;
 import io.skep.common.RegistrySettings;
+import io.skep.common.Timings;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
@@ -70,6 +71,7 @@ final class PowerCutTest {
                 new DistributionClient(RegistrySettings.DEFAULT, Map.of()),
                 ImagePeers.NONE,
                 InstantSource.system(),
+                new Timings(),
                 _ -> {});
     }
 

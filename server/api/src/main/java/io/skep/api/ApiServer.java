@@ -41,6 +41,7 @@ import io.skep.api.backend.HostPlatform;
 import io.skep.api.distribution.RegistryListener;
 import io.skep.api.system.EventBuffer;
 import io.skep.common.ApiVersion;
+import io.skep.common.Timings;
 import io.skep.engine.Engine;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
@@ -175,6 +176,14 @@ public final class ApiServer implements AutoCloseable {
         };
         listeners.add(channel);
         return channel.localAddress() == null ? new DomainSocketAddress("inherited") : channel.localAddress();
+    }
+
+    public Timings timings() {
+        return authenticator.timings();
+    }
+
+    public int eventSubscribers() {
+        return events.listenerCount();
     }
 
     /** Events are kept from the time on at which the node became a manager, whether somebody listens or not. */

@@ -208,6 +208,11 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     @Override
+    public String clusterId() {
+        return phase instanceof Phase.Active inside ? inside.node().clusterId() : "";
+    }
+
+    @Override
     public List<NodeConditions.Active> conditions() {
         return settings.conditions().all();
     }

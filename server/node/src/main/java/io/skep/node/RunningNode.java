@@ -321,6 +321,10 @@ final class RunningNode implements AutoCloseable {
         return credentials.current().identity().nodeId();
     }
 
+    String clusterId() {
+        return credentials.current().identity().clusterId();
+    }
+
     boolean isManager() {
         return credentials.current().identity().isManager();
     }

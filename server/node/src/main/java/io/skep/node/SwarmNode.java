@@ -112,6 +112,11 @@ public interface SwarmNode {
 
     Status status();
 
+    /** Returns the ID of the cluster in this node's certificate; empty without one. */
+    default String clusterId() {
+        return "";
+    }
+
     /** Returns the current conditions of this node. */
     default List<NodeConditions.Active> conditions() {
         return List.of();

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.Times;
+import io.skep.common.Timings.Operation;
 import io.skep.containerd.ContainerdTasks;
 import io.skep.containerd.ContainerdTasks.Exit;
 import io.skep.containerd.tasktypes.Process;
@@ -160,6 +161,7 @@ public final class Container implements CommitSource {
 
     /** Creates the writable layer and the containerd container. */
     void create(ImageSource.Image image) throws IOException {
+        long startNanos = System.nanoTime();
         try {
             storage.createContainer(record, context.runtimes());
             context.mounts().populate(record, storage.createLayer(image.chainId(), isBuildStep()));
@@ -172,6 +174,7 @@ public final class Container implements CommitSource {
             storage.delete();
             throw e;
         }
+        context.timings().finished(Operation.CONTAINER_ACTION, "create", startNanos);
         emitEvent("create", Map.of());
     }
 
@@ -182,6 +185,7 @@ public final class Container implements CommitSource {
      * @param volumes whether to remove its anonymous volumes
      */
     void remove(boolean force, boolean volumes) throws InterruptedException {
+        long startNanos = System.nanoTime();
         lock.lock();
         try {
             if (status() == ContainerStatus.REMOVING) {
@@ -207,6 +211,7 @@ public final class Container implements CommitSource {
         }
         clients.endAll();
         onRemoved.accept(this);
+        context.timings().finished(Operation.CONTAINER_ACTION, "delete", startNanos);
         emitEvent("destroy", Map.of());
         removed.complete(record.getState().getExitCode());
     }
@@ -300,13 +305,16 @@ public final class Container implements CommitSource {
 
     /** Starts a run. Called under the lock. A failure releases everything and records the error. */
     private void launch() {
+        long startNanos = System.nanoTime();
         ContainerStatus statusOnFailure = status() == ContainerStatus.RESTARTING ? ContainerStatus.EXITED : status();
         updateState(state -> state.setSupposedToRun(true).clearStoppedAtShutdown());
         ContainerRun newRun = null;
         pendingCleanups.retry();
         pendingCleanups.clear();
         try {
+            long attachNanos = System.nanoTime();
             Networking.AttachResult network = context.networking().attach(record);
+            context.timings().finished(Operation.NETWORK_ACTION, "allocate", attachNanos);
             record = record.toBuilder()
                     .clearEndpoints()
                     .putAllEndpoints(network.endpoints())
@@ -351,6 +359,7 @@ public final class Container implements CommitSource {
                     .setError(failure.text()));
             throw failure;
         }
+        context.timings().finished(Operation.CONTAINER_ACTION, "start", startNanos);
         emitEvent("start", Map.of());
     }
 
@@ -445,7 +454,9 @@ public final class Container implements CommitSource {
     private void releaseHostResources() {
         cleanUp("mounts", () -> launcher.deactivateMounts(record));
         cleanUp("shared memory", () -> launcher.deactivateSharedMemory(record));
+        long detachNanos = System.nanoTime();
         cleanUp("network endpoints", () -> context.networking().detach(record));
+        context.timings().finished(Operation.NETWORK_ACTION, "release", detachNanos);
         clearEndpointState();
     }
 
@@ -1113,7 +1124,9 @@ public final class Container implements CommitSource {
         lock.lock();
         try {
             rejectIfRemoving();
+            long startNanos = System.nanoTime();
             Map.Entry<String, EndpointSettings> endpoint = context.networking().connect(record, network, requested);
+            context.timings().finished(Operation.NETWORK_ACTION, "connect", startNanos);
             save(record.toBuilder()
                     .putEndpoints(endpoint.getKey(), endpoint.getValue())
                     .clearPorts()

@@ -1,6 +1,7 @@
 package io.skep.engine.container;
 
 import io.skep.common.EngineEvent;
+import io.skep.common.Timings;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.LayerStore;
 import io.skep.engine.device.CdiSpecs;
@@ -44,4 +45,5 @@ public record ContainerContext(
         ExecutorService executor,
         ScheduledExecutorService timer,
         Consumer<EngineEvent> events,
+        Timings timings,
         AtomicBoolean shuttingDown) {}

@@ -3,6 +3,7 @@ package io.skep.engine.container;
 import io.skep.common.EngineException;
 import io.skep.common.OutputStreamKind;
 import io.skep.common.Times;
+import io.skep.common.Timings.Operation;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
@@ -159,8 +160,16 @@ final class HealthMonitor {
         if (container.record().getState().getStatus() == ContainerStatus.RUNNING) {
             try {
                 Instant begun = context.clock().instant();
+                long startNanos = System.nanoTime();
                 HealthProbe.Builder probe = runProbe();
                 if (!isStopped()) {
+                    context.timings()
+                            .finished(
+                                    probe.getExitCode() == 0
+                                            ? Operation.PASSED_HEALTH_CHECK
+                                            : Operation.FAILED_HEALTH_CHECK,
+                                    "",
+                                    startNanos);
                     recordProbe(probe.setStart(Times.of(begun))
                             .setEnd(Times.of(context.clock().instant()))
                             .build());

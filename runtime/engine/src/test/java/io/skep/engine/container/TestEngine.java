@@ -4,6 +4,7 @@ import io.skep.common.Digests;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.NodeConditions;
+import io.skep.common.Timings;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.LayerStore;
@@ -133,6 +134,7 @@ public final class TestEngine implements AutoCloseable {
                     executor,
                     timer,
                     this::publish,
+                    new Timings(),
                     new AtomicBoolean());
             containers = new Containers(
                     context,

@@ -34,6 +34,11 @@ public final class AuthorizedNode implements SwarmNode {
     }
 
     @Override
+    public String clusterId() {
+        return node.clusterId();
+    }
+
+    @Override
     public Access access() {
         return node.access();
     }

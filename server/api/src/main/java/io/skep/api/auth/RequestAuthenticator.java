@@ -10,6 +10,8 @@ import io.skep.api.http.ApiException;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.certs.api.ClientIdentity;
+import io.skep.common.Timings;
+import io.skep.common.Timings.Operation;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.RegistryAddresses;
 import io.skep.node.SwarmNode;
@@ -46,6 +48,7 @@ public final class RequestAuthenticator {
 
     private final SwarmNode node;
     private final AuditLog audit;
+    private final Timings timings = new Timings();
     private final Router local;
     private final Router registry;
     private final Function<ApiCaller, Router> routerFactory;
@@ -70,6 +73,10 @@ public final class RequestAuthenticator {
         this.local = local;
         this.registry = registry;
         this.routerFactory = maker;
+    }
+
+    public Timings timings() {
+        return timings;
     }
 
     /** Marks a connection as accepted on the daemon's unix socket. */
@@ -141,11 +148,17 @@ public final class RequestAuthenticator {
 
     private Reply handle(
             Channel channel, String method, String uri, HttpHeaders headers, Function<Router, Reply> handler) {
+        long startNanos = System.nanoTime();
         try {
             requireLoopbackName(channel, headers);
             return handler.apply(router(channel));
         } catch (ApiException e) {
             return local.errorReply(method, uri, e);
+        } finally {
+            Router.RouteMatch match = timings.hasListener() ? local.match(method, uri) : null;
+            if (match != null) {
+                timings.finished(Operation.API_REQUEST, match.route(), startNanos);
+            }
         }
     }
 

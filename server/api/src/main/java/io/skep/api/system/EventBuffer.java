@@ -126,7 +126,7 @@ public final class EventBuffer implements AutoCloseable {
                 listeners.stream().filter(listener -> listener.followsTasks).count();
     }
 
-    int listenerCount() {
+    public int listenerCount() {
         synchronized (lock) {
             return listeners.size();
         }

@@ -3,6 +3,7 @@ package io.skep.control.command;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.InvalidLabel;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -22,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 public final class HostOptionResolver {
-    private static final int SHOWN_LENGTH_MAX = 200;
-
     private HostOptionResolver() {}
 
     /**
@@ -67,11 +66,7 @@ public final class HostOptionResolver {
                 try {
                     options.mergeFrom(label.parse(value));
                 } catch (IllegalArgumentException e) {
-                    String shown =
-                            value.length() > SHOWN_LENGTH_MAX ? value.substring(0, SHOWN_LENGTH_MAX) + "…" : value;
-                    throw new CommandException(
-                            Code.INVALID_ARGUMENT,
-                            "invalid label " + label.key() + " \"" + shown + "\": " + e.getMessage());
+                    throw InvalidLabel.of(label.key(), value, String.valueOf(e.getMessage()));
                 }
             }
         }

@@ -134,7 +134,7 @@ class HostOptionsTest {
             })
     void rejectsInvalidValues(String label, String value, String expected) {
         assertThat(create(spec(label, value)))
-                .startsWith("invalid label io.skep." + label + " \"" + value + "\": ")
+                .startsWith("invalid value \"" + value + "\" for label io.skep." + label + ": ")
                 .contains(expected);
         assertThat(cluster.state().services().size()).isZero();
     }

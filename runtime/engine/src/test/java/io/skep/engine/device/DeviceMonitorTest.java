@@ -2,6 +2,7 @@ package io.skep.engine.device;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +29,10 @@ class DeviceMonitorTest {
     }
 
     @AfterEach
-    void close() {
+    void close() throws IOException {
         monitor.close();
+        // JUnit would warn about each link that leaves its directory.
+        AtomicFiles.deleteTree(dev);
     }
 
     private void plug(String name) throws IOException {

@@ -7,6 +7,7 @@ import io.skep.wire.EngineDescription;
 import io.skep.wire.Node;
 import io.skep.wire.NodeCSIInfo;
 import io.skep.wire.NodeDescription;
+import io.skep.wire.NodeDevices;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,18 @@ public final class NodeJson {
                 status.flagOrOmit("Leader", member.leader());
                 status.text("Reachability", member.reachable() ? "reachable" : "unreachable");
                 status.textOrOmit("Addr", member.address());
+            });
+        }
+    }
+
+    /** Writes the devices of a Skep node. Lists of nodes leave them out, as they would multiply the size. */
+    public static void writeDevices(JsonOut out, Node node) {
+        NodeDevices devices = node.getDescription().getDevices();
+        if (!devices.equals(NodeDevices.getDefaultInstance())) {
+            out.object("Devices", fields -> {
+                fields.texts("Names", devices.getNamesList());
+                fields.texts("Unlisted", devices.getUnlistedList());
+                fields.numberOrOmit("GPUs", devices.getGpus());
             });
         }
     }

@@ -70,8 +70,10 @@ public final class NodeEndpoints {
     private Reply inspect(Call call) {
         ClusterAccess cluster = clusterProvider.cluster();
         Node node = ObjectLookup.find(cluster.read(), Kind.NODE, call.path("id"));
-        return Reply.json(
-                JsonOut.object(out -> NodeJson.write(out, node, members(cluster).get(node.getId()))));
+        return Reply.json(JsonOut.object(out -> {
+            NodeJson.write(out, node, members(cluster).get(node.getId()));
+            NodeJson.writeDevices(out, node);
+        }));
     }
 
     private static Map<String, Member> members(ClusterAccess cluster) {

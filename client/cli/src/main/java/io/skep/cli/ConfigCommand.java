@@ -12,10 +12,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Unmatched;
 
-/** {@code skep config}: inspects the configuration of skepd. */
+/** {@code skep config}: inspects the configuration of skepd, and rotates the configs of services. */
 @Command(
         name = "config",
-        description = "Inspect the configuration of skepd.",
+        description = "Inspect the configuration of skepd, or rotate the configs of services.",
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
 final class ConfigCommand implements Runnable {
@@ -25,7 +25,8 @@ final class ConfigCommand implements Runnable {
     private ConfigCommand() {}
 
     static CommandLine commandLine(CommandContext terminal) {
-        return new CommandLine(new ConfigCommand()).addSubcommand(new Explain(terminal));
+        return SecretCommand.withVersions(
+                new CommandLine(new ConfigCommand()).addSubcommand(new Explain(terminal)), terminal, "config");
     }
 
     @Override

@@ -32,9 +32,6 @@ import picocli.CommandLine.Spec;
         },
         mixinStandardHelpOptions = true)
 final class VolumeMoveCommand implements Callable<Integer> {
-    /** How long the daemon may fail to respond, as during a restart or an election. */
-    private static final Duration OUTAGE_MAX = Duration.ofSeconds(30);
-
     private final CommandContext terminal;
 
     @Spec
@@ -109,28 +106,17 @@ final class VolumeMoveCommand implements Callable<Integer> {
                 terminal.out().println("  " + message);
                 printed = message;
             }
-            move = next(path + "?after=" + VolumeCommand.encode(JsonFields.text(move, "Version")));
+            move = Polling.get(
+                    terminal,
+                    daemon,
+                    path + "?after=" + VolumeCommand.encode(JsonFields.text(move, "Version")),
+                    "the move");
             if (!JsonFields.text(move, "ID").equals(JsonFields.text(started, "ID"))) {
                 throw new DaemonClient.RequestException(
                         "this move has ended and another has started; see \"skep volume inspect " + name + "\"");
             }
         }
         return move;
-    }
-
-    private Map<?, ?> next(String path) throws IOException, InterruptedException {
-        Instant deadline = terminal.clock().instant().plus(OUTAGE_MAX);
-        while (true) {
-            try {
-                return daemon.get(path);
-            } catch (DaemonClient.RequestException e) {
-                if (terminal.clock().instant().isAfter(deadline)) {
-                    throw new DaemonClient.RequestException(
-                            "failed to follow the move, which continues: " + e.getMessage());
-                }
-                Thread.sleep(Duration.ofSeconds(1));
-            }
-        }
     }
 
     private int finish(Map<?, ?> move) throws IOException {

@@ -1,6 +1,8 @@
 package io.skep.control;
 
 import io.skep.control.allocator.Allocator;
+import io.skep.control.balance.Rebalancer;
+import io.skep.control.cluster.DownWorkerReaper;
 import io.skep.control.cluster.NetworkKeyRotator;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.cluster.RegistryExpiry;
@@ -20,6 +22,8 @@ import io.skep.control.orchestrator.StartOrder;
 import io.skep.control.orchestrator.TaskReaper;
 import io.skep.control.orchestrator.TaskReplacer;
 import io.skep.control.orchestrator.Updater;
+import io.skep.control.rotation.OldVersionReaper;
+import io.skep.control.rotation.RotationSupervisor;
 import io.skep.control.scheduler.ConstraintEnforcer;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.Scheduler;
@@ -114,6 +118,7 @@ public final class ControlLoop {
         this.handler = withSurveys(new CommandHandler(ids, liveness, members), pinner);
         List<Loop> all = new ArrayList<>();
         all.add(liveness);
+        all.add(new DownWorkerReaper(state));
         all.addAll(taskLoops(state, now, ids, pinner, liveness));
         all.add(new NetworkKeyRotator(now, ids));
         all.add(new RootCaRotator(ids));
@@ -148,6 +153,8 @@ public final class ControlLoop {
                 new StaleCopyReaper(state),
                 new VolumeJobSupervisor(state),
                 updater.failureMonitor(),
+                // Also before the orchestrators, which would restart a failed task with the failed version.
+                new RotationSupervisor(state),
                 new ReplicatedOrchestrator(state, slots, restarts, updater),
                 new GlobalOrchestrator(state, slots, restarts, updater),
                 new JobOrchestrator(state, slots, restarts),
@@ -155,6 +162,8 @@ public final class ControlLoop {
                 new ScheduleSupervisor(state, liveness),
                 // Before the updater, which must not stop a task in favour of one that is about to be evicted.
                 new ConstraintEnforcer(state),
+                // After the orchestrators and the enforcer, for the same reason.
+                new Rebalancer(state, slots),
                 updater,
                 restarts,
                 // After all loops that create tasks, so that the scheduler finds a record for every volume to pin.
@@ -164,6 +173,7 @@ public final class ControlLoop {
                 // Right before the scheduler, which must act on what holds now.
                 new StartOrder(state, liveness),
                 new Scheduler(state, now),
+                new OldVersionReaper(state),
                 new TaskReaper(state, slots, restarts));
     }
 
@@ -233,6 +243,7 @@ public final class ControlLoop {
                     REPORT_VOLUME,
                     COMPLETE_CERTIFICATE,
                     KIND_NOT_SET -> false;
+            case ROTATE_DATA -> !command.getRotateData().getDryRun();
             default -> true;
         };
     }

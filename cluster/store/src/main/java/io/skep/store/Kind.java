@@ -1,6 +1,7 @@
 package io.skep.store;
 
 import com.google.protobuf.Message;
+import io.skep.wire.Annotations;
 import io.skep.wire.Cluster;
 import io.skep.wire.Config;
 import io.skep.wire.LogChange;
@@ -12,6 +13,7 @@ import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
+import io.skep.wire.VersionInfo;
 import io.skep.wire.VolumeRecord;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -69,7 +71,7 @@ public final class Kind<T extends Message> {
             ObjectKind.OBJECT_KIND_SECRET,
             "secret",
             Secret::getId,
-            secret -> secret.getSpec().getAnnotations().getName(),
+            secret -> versionName(secret.getSpec().getAnnotations(), secret.getVersionInfo()),
             Secret::getMeta,
             (secret, meta) -> secret.toBuilder().setMeta(meta).build(),
             secret -> LogChange.newBuilder().setSecret(secret.toBuilder().clearMeta()));
@@ -77,7 +79,7 @@ public final class Kind<T extends Message> {
             ObjectKind.OBJECT_KIND_CONFIG,
             "config",
             Config::getId,
-            config -> config.getSpec().getAnnotations().getName(),
+            config -> versionName(config.getSpec().getAnnotations(), config.getVersionInfo()),
             Config::getMeta,
             (config, meta) -> config.toBuilder().setMeta(meta).build(),
             config -> LogChange.newBuilder().setConfig(config.toBuilder().clearMeta()));
@@ -128,6 +130,11 @@ public final class Kind<T extends Message> {
         this.meta = meta;
         this.withMeta = withMeta;
         this.change = change;
+    }
+
+    /** The plain name is that of the current version. No user can give a name with an {@code @}. */
+    private static String versionName(Annotations annotations, VersionInfo info) {
+        return info.getSuperseded() ? annotations.getName() + "@" + info.getNumber() : annotations.getName();
     }
 
     static Kind<?> of(ObjectKind wire) {

@@ -2,6 +2,7 @@ package io.skep.store;
 
 import com.google.protobuf.Timestamp;
 import io.skep.wire.AttachmentChange;
+import io.skep.wire.Handover;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
@@ -111,6 +112,11 @@ final class TaskDecoder {
     }
 
     private static void addRest(Task.Builder task, Task rest) {
+        if (rest.hasHandover() && rest.getHandover().equals(Handover.getDefaultInstance())) {
+            task.clearHandover();
+        } else if (rest.hasHandover()) {
+            task.setHandover(rest.getHandover());
+        }
         if (rest.hasSpec()) {
             task.setSpec(rest.getSpec());
         }

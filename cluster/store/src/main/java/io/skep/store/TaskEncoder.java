@@ -181,6 +181,10 @@ final class TaskEncoder {
     }
 
     private static void addRest(TaskChange.Builder change, Task before, Task after) {
+        // An empty message removes it, because older releases fail on the number of an unknown cleared field.
+        if (!after.getHandover().equals(before.getHandover())) {
+            change.getRestBuilder().setHandover(after.getHandover());
+        }
         if (differs(
                 change,
                 Task.ANNOTATIONS_FIELD_NUMBER,

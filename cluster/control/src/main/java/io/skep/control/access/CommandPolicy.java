@@ -1,6 +1,8 @@
 package io.skep.control.access;
 
 import com.google.protobuf.Message;
+import io.skep.control.rotation.DataVersion;
+import io.skep.control.rotation.RotationCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule.Role;
@@ -8,6 +10,7 @@ import io.skep.wire.Annotations;
 import io.skep.wire.Command;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.RegistryImage;
+import io.skep.wire.RotateData;
 import io.skep.wire.SecretSpec;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -92,6 +95,7 @@ public final class CommandPolicy {
                         Kind.CONFIG,
                         command.getRemoveConfig().getConfigId(),
                         config -> config.getSpec().getAnnotations());
+            case ROTATE_DATA -> rotate(command.getRotateData());
             case CREATE_NETWORK -> create(command.getCreateNetwork().getSpec());
             case REMOVE_NETWORK ->
                 checkExisting(
@@ -101,6 +105,31 @@ public final class CommandPolicy {
             case UPDATE_REGISTRY -> registry(command.getUpdateRegistry());
             default -> denied("it requires the admin role");
         };
+    }
+
+    /**
+     * New content reaches every service that uses the object, now or at its next deployment, so the caller must be
+     * allowed to deploy them all. That includes a dry run, which confirms a guess of the content.
+     */
+    private @Nullable Denial rotate(RotateData request) {
+        String id = RotationCommands.id(request);
+        Denial outside = request.hasConfigId()
+                ? checkExisting(Kind.CONFIG, id, config -> config.getSpec().getAnnotations())
+                : checkExisting(Kind.SECRET, id, secret -> secret.getSpec().getAnnotations());
+        DataVersion current = RotationCommands.current(state, request);
+        if (outside != null || current == null) {
+            return outside;
+        }
+        for (Service service : current.services(state)) {
+            if (rights.roleFor(annotations(service)).getNumber() < Role.OPERATOR_VALUE) {
+                return denied("a service outside your operator scope uses " + current + "; ask an administrator");
+            }
+            Denial restricted = deniedSpec("service", annotations(service), limits.denial(service.getSpec(), service));
+            if (restricted != null) {
+                return restricted;
+            }
+        }
+        return null;
     }
 
     private @Nullable Denial registry(UpdateRegistry change) {

@@ -1,9 +1,11 @@
 package io.skep.control.command;
 
+import io.skep.control.balance.BalanceCommands;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
+import io.skep.control.rotation.RotationCommands;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.volume.MoveCommands;
 import io.skep.control.volume.VolumeOperations;
@@ -24,6 +26,7 @@ public final class CommandHandler {
     private final ClusterCommands cluster;
     private final NetworkCommands networks;
     private final SecretConfigCommands data;
+    private final RotationCommands rotations;
     private final CertificateCommands certificates;
     private final AccessCommands access = new AccessCommands();
     private final RegistryCommands registry = new RegistryCommands();
@@ -40,6 +43,7 @@ public final class CommandHandler {
         networks = new NetworkCommands(ids);
         cluster = new ClusterCommands(ids, networks);
         data = new SecretConfigCommands(ids);
+        rotations = new RotationCommands(ids);
         certificates = new CertificateCommands(ids);
         volumes = new VolumeCommands(ids);
         backups = new BackupCommands(ids);
@@ -94,6 +98,8 @@ public final class CommandHandler {
             case UPDATE_BACKUPS -> backups.update(transaction, now, command.getUpdateBackups());
             case MOVE_VOLUME -> moves.handle(transaction, now, command.getMoveVolume());
             case REPORT_VOLUME -> VolumeOperations.report(transaction, now, command.getReportVolume());
+            case ROTATE_DATA -> rotations.rotate(transaction, now, command.getRotateData());
+            case UPDATE_BALANCE -> BalanceCommands.update(transaction, now, command.getUpdateBalance());
             case KIND_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,

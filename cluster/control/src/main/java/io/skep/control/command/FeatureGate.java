@@ -6,6 +6,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.rotation.RotationCommands;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -17,10 +18,12 @@ import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Node;
+import io.skep.wire.NodePolicy;
 import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateAccess;
+import io.skep.wire.UpdateBalance;
 import io.skep.wire.UpdateRegistry;
 import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.UpdateVolume;
@@ -134,6 +137,11 @@ public final class FeatureGate {
                         : new Feature("a backup repository", FeatureLevel.VOLUMES);
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
             case RUN_JOB -> new Feature("skep job run", FeatureLevel.VOLUMES);
+            case ROTATE_DATA ->
+                RotationCommands.changesVersion(state, command.getRotateData())
+                        ? new Feature("rotating secrets and configs", FeatureLevel.VOLUMES)
+                        : null;
+            case UPDATE_BALANCE -> of(command.getUpdateBalance());
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null);
             case UPDATE_SERVICE ->
@@ -182,6 +190,15 @@ public final class FeatureGate {
         return change.getEnabled() || change.hasGrant()
                 ? new Feature("access control", FeatureLevel.ACCESS_AND_REGISTRY)
                 : null;
+    }
+
+    private static @Nullable Feature of(UpdateBalance change) {
+        if (change.hasStart()) {
+            return new Feature("rebalancing", FeatureLevel.VOLUMES);
+        }
+        return change.getPolicy().equals(NodePolicy.getDefaultInstance())
+                ? null
+                : new Feature("a node policy", FeatureLevel.VOLUMES);
     }
 
     private static @Nullable Feature of(UpdateVolume change) {

@@ -3,6 +3,7 @@ package io.skep.control.command;
 import io.skep.common.EditDistance;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.orchestrator.MoveLabels;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import java.util.List;
@@ -25,6 +26,8 @@ final class LabelSpelling {
     private static final List<String> KNOWN = Stream.concat(
                     Stream.of(HostOptionLabel.values()).map(HostOptionLabel::key),
                     Stream.of(
+                            MoveLabels.DRAIN_TIMEOUT,
+                            MoveLabels.REBALANCE,
                             PREFIX + "depends-on",
                             PREFIX + "schedule",
                             SCHEDULE + "timezone",

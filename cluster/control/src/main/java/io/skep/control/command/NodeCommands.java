@@ -1,8 +1,7 @@
 package io.skep.control.command;
 
-import com.google.protobuf.Timestamp;
-import io.skep.control.cluster.NodeCertificateExpiry;
 import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.cluster.NodeRemoval;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -10,15 +9,11 @@ import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
-import io.skep.control.model.ProtoTimes;
-import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.wire.BlacklistedCertificate;
-import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
@@ -27,18 +22,13 @@ import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.RegisterNode;
 import io.skep.wire.RemoveNodeRequest;
-import io.skep.wire.Task;
 import io.skep.wire.UpdateNodeRequest;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 
 /** Handles the commands that register, update, promote, demote and remove nodes. */
 final class NodeCommands {
-
-    private static final Duration BLACKLIST_KEPT_AFTER_EXPIRY = Duration.ofDays(7);
-
     private final NodeLiveness liveness;
     private final Supplier<List<Member>> members;
 
@@ -175,29 +165,7 @@ final class NodeCommands {
                     "node " + id + " has the data of " + owned.size() + " pinned volume(s), such as " + owned.getFirst()
                             + "; move, restore or release them first (see \"skep volume ls\"), or use --force");
         }
-        blacklist(transaction, node, now);
-        for (Task task : state.tasksOfNode(id)) {
-            if (!TaskStates.isTerminal(task)) {
-                transaction.put(
-                        Kind.TASK, NodeLiveness.orphaned(task, now, "the task's node was removed from the swarm"));
-            }
-        }
-        transaction.remove(Kind.NODE, id);
+        NodeRemoval.remove(transaction, now, node);
         return CommandResults.ofId(id);
-    }
-
-    private static void blacklist(Transaction transaction, Node node, Instant now) {
-        Cluster cluster = Lookups.requireCluster(transaction.state());
-        Cluster.Builder updated = cluster.toBuilder();
-        cluster.getBlacklistedCertificatesMap().forEach((id, entry) -> {
-            if (now.isAfter(ProtoTimes.instant(entry.getExpiry()).plus(BLACKLIST_KEPT_AFTER_EXPIRY))) {
-                updated.removeBlacklistedCertificates(id);
-            }
-        });
-        Timestamp expiry = ProtoTimes.timestamp(NodeCertificateExpiry.of(node, cluster, now));
-        updated.putBlacklistedCertificates(
-                node.getId(),
-                BlacklistedCertificate.newBuilder().setExpiry(expiry).build());
-        transaction.put(Kind.CLUSTER, updated.build());
     }
 }

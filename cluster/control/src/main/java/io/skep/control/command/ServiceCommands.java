@@ -8,6 +8,8 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.orchestrator.MoveLabels;
+import io.skep.control.rotation.VersionRules;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.VolumeLabels;
 import io.skep.store.ClusterState;
@@ -167,6 +169,9 @@ final class ServiceCommands {
         BackupLabels.check(spec);
         Service current = state.services().get(serviceId);
         LabelSpelling.check(spec, current);
+        MoveLabels.check(spec);
+        VersionRules.requireCurrent(
+                state, spec, current == null ? ServiceSpec.getDefaultInstance() : current.getSpec());
         ServiceSpec resolved = withNetworkIds(state, HostOptionResolver.resolved(spec, current));
         checkPorts(state, serviceId, resolved.getEndpoint());
         if (Lookups.hasIngressPorts(resolved.getEndpoint()) && Lookups.ingress(state) == null) {

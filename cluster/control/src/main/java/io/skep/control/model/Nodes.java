@@ -2,6 +2,9 @@ package io.skep.control.model;
 
 import io.skep.store.Event;
 import io.skep.wire.Node;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.NodeStatus;
+import org.jspecify.annotations.Nullable;
 
 /** Node queries shared by commands and control loops. */
 public final class Nodes {
@@ -13,6 +16,13 @@ public final class Nodes {
     /** Returns why a node cannot run containers, or the empty string. */
     public static String withoutExecutor(Node node) {
         return node.getDescription().getEngine().getLabelsOrDefault(WITHOUT_EXECUTOR_LABEL, "");
+    }
+
+    /** Returns whether a node is ready and takes new tasks. */
+    public static boolean isAvailable(@Nullable Node node) {
+        return node != null
+                && node.getStatus().getState() == NodeStatus.State.READY
+                && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE;
     }
 
     /** Returns whether the change may alter which tasks the node can or must have; most changes of nodes do not. */

@@ -3,9 +3,11 @@ package io.skep.control.model;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.Handover;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.RestartPolicy;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -53,7 +55,10 @@ public final class TaskStates {
                 || node.getSpec().getAvailability() == Availability.DRAIN;
     }
 
-    /** Returns whether an assigned task must leave its node. On a drained node it waits for its volume's move. */
+    /**
+     * Returns whether an assigned task must leave its node. On a drained node it may wait for its volume's move or for
+     * its replacement.
+     */
     public static boolean isEvicted(ClusterState state, Task task) {
         Node node = state.nodes().get(task.getNodeId());
         if (task.getNodeId().isEmpty() || !evictsTasks(node)) {
@@ -61,9 +66,26 @@ public final class TaskStates {
         }
         return node == null
                 || node.getStatus().getState() == NodeStatus.State.DOWN
-                || task.getVolumeClaimsList().stream()
-                        .map(claim -> state.volumes().get(claim.getName()))
-                        .noneMatch(volume -> volume != null && keepsTasksDespiteDrain(volume));
+                || (!outlastsDrain(task)
+                        && task.getVolumeClaimsList().stream()
+                                .map(claim -> state.volumes().get(claim.getName()))
+                                .noneMatch(volume -> volume != null && keepsTasksDespiteDrain(volume)));
+    }
+
+    /** Returns whether a task stays on its drained node until its replacement runs. */
+    public static boolean outlastsDrain(Task task) {
+        return task.getHandover().getReason() == Handover.Reason.DRAIN;
+    }
+
+    /** Returns whether a task runs and is not being shut down. */
+    public static boolean isServing(Task task) {
+        return isDesired(task) && task.getStatus().getState() == TaskState.RUNNING;
+    }
+
+    /** Returns whether the restart policy gives a task a replacement when it has to leave its node. */
+    public static boolean isReplacedWhenEvicted(Task task) {
+        return !task.getSpec().hasRestart()
+                || task.getSpec().getRestart().getCondition() != RestartPolicy.RestartCondition.NONE;
     }
 
     /** Returns whether a volume's tasks may run on its owner although that is drained, because of a move. */

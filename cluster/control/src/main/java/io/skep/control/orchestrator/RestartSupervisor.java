@@ -201,6 +201,7 @@ public final class RestartSupervisor implements Loop {
     private static boolean canKeepRunning(ClusterState state, Service service, Task task) {
         return !TaskStates.isJob(service)
                 && !TaskStates.isTerminal(task)
+                && !TaskStates.outlastsDrain(task)
                 && !TaskFreshness.isDirty(state, service, task);
     }
 

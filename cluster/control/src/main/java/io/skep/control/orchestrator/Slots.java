@@ -125,12 +125,17 @@ public final class Slots implements Loop {
 
     /** Makes the next task of a slot. */
     Task create(Transaction transaction, Instant now, Service service, SlotKey key, TaskState desired) {
+        return create(transaction, now, service, key, desired, key.nodeId());
+    }
+
+    /** Makes the next task of a slot for one node, or for any if the ID is empty. */
+    Task create(Transaction transaction, Instant now, Service service, SlotKey key, TaskState desired, String nodeId) {
         Task.Builder task = Task.newBuilder()
                 .setId(ids.nextId())
                 .setSpec(service.getSpec().getTask())
                 .setServiceId(service.getId())
                 .setSlot(key.slot())
-                .setNodeId(key.nodeId())
+                .setNodeId(nodeId)
                 .setServiceAnnotations(service.getSpec().getAnnotations())
                 .setDesiredState(desired)
                 .setStatus(TaskStatus.newBuilder()

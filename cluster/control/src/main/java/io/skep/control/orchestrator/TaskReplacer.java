@@ -27,6 +27,11 @@ public final class TaskReplacer {
                         .toList();
     }
 
+    /** Creates a task's replacement on a node. The caller stops one of the two later. */
+    public Task startBeside(Transaction transaction, Instant now, Service service, Task task, String nodeId) {
+        return slots.create(transaction, now, service, SlotKey.of(service, task), TaskState.RUNNING, nodeId);
+    }
+
     /** Stops a task, and creates its replacement unless its slot has another task to run. */
     public void replace(Transaction transaction, Instant now, Task task) {
         TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);

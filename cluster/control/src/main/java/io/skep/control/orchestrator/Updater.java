@@ -70,6 +70,12 @@ public final class Updater implements Loop {
         }
     }
 
+    /** Returns how long a new task is watched for failure. */
+    public static Duration monitorPeriod(UpdateConfig config) {
+        Duration asked = ProtoTimes.duration(config.getMonitor());
+        return asked.isZero() ? MONITOR_DEFAULT : asked;
+    }
+
     static boolean isRollingBack(Service service) {
         return service.getUpdateStatus().getState() == UpdateState.ROLLBACK_STARTED;
     }
@@ -237,9 +243,15 @@ public final class Updater implements Loop {
             return;
         }
         Task keep = upToDate(state, service, runnable);
-        if (keep != null && keep.getStatus().getState() == TaskState.RUNNING) {
+        if (keep != null && keep.getStatus().getState() == TaskState.RUNNING && !isHandover(state, service, runnable)) {
             stopOthers(transaction, runnable, keep);
         }
+    }
+
+    /** Returns whether a slot has two tasks only because one of them is moving to another node. */
+    private static boolean isHandover(ClusterState state, Service service, List<Task> runnable) {
+        return runnable.stream().anyMatch(Task::hasHandover)
+                && runnable.stream().noneMatch(task -> TaskFreshness.isDirty(state, service, task));
     }
 
     private static void stopOthers(Transaction transaction, List<Task> runnable, @Nullable Task keep) {
@@ -302,6 +314,7 @@ public final class Updater implements Loop {
                     && TaskFreshness.isDirty(state, service, last);
         }
         return (runnable.size() > 1 || TaskFreshness.isDirty(state, service, runnable.getFirst()))
+                && !isHandover(state, service, runnable)
                 && !restarts.isUpdateAbandoned(state, service, tasks);
     }
 
@@ -347,8 +360,7 @@ public final class Updater implements Loop {
             this.pause = failureAction == FailureAction.CONTINUE || delay.compareTo(STARTUP_CHECK_DELAY) > 0
                     ? delay
                     : STARTUP_CHECK_DELAY;
-            Duration asked = config.hasMonitor() ? ProtoTimes.duration(config.getMonitor()) : Duration.ZERO;
-            Duration effective = asked.isZero() ? MONITOR_DEFAULT : asked;
+            Duration effective = monitorPeriod(config);
             this.monitor = delay.compareTo(effective) >= 0 ? delay.plusSeconds(1) : effective;
             this.parallelism = !given ? 1 : config.getParallelism() == 0 ? Long.MAX_VALUE : config.getParallelism();
             this.order = config.getOrder();

@@ -1,13 +1,12 @@
 package io.skep.control.scheduler;
 
 import io.skep.common.NodeCondition;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.wire.DiscreteGenericResource;
 import io.skep.wire.GenericResource;
 import io.skep.wire.NamedGenericResource;
 import io.skep.wire.Node;
-import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Resources;
 import io.skep.wire.Task;
@@ -101,9 +100,7 @@ public final class NodeLoad {
         Resources before = totalResources();
         this.node = newNode;
         this.nodeChangedAt = change;
-        this.available = newNode != null
-                && newNode.getStatus().getState() == NodeStatus.State.READY
-                && newNode.getSpec().getAvailability() == Availability.ACTIVE;
+        this.available = Nodes.isAvailable(newNode);
         this.lowOnDisk = newNode != null
                 && newNode.getDescription().getConditionsList().stream()
                         .anyMatch(condition -> DISK_CONDITIONS.contains(condition.getType()));
@@ -128,6 +125,10 @@ public final class NodeLoad {
 
     boolean isEmpty() {
         return node == null && tasks == 0;
+    }
+
+    int activeTasks() {
+        return active;
     }
 
     /** Returns what orders nodes by their active tasks, and many of those that have the same by their ids. */

@@ -90,7 +90,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     /** Returns whether the data is in the node's own volume directory, and not with a plugin or on another device. */
-    static boolean isLocal(Mount mount) {
+    public static boolean isLocal(Mount mount) {
         Driver driver = mount.getVolumeOptions().getDriverConfig();
         return (driver.getName().isEmpty() || driver.getName().equals("local")) && !driver.containsOptions("device");
     }

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -166,6 +168,28 @@ public final class VolumeDrainer implements Loop {
                 .filter(node -> group.rejection(state, node, check) == null)
                 .findFirst()
                 .orElse(null);
+    }
+
+    /** Returns why a drain of its owner does not move a pinned volume. Reads all services. */
+    public static String obstacle(ClusterState state, VolumeRecord volume, MoveTargetCheck check) {
+        VolumeGroup group = new VolumeGroup.Finder(state).of(List.of(volume));
+        String obstacle = group.obstacle(state);
+        if (obstacle != null) {
+            return obstacle;
+        } else if (group.tasks().isEmpty()) {
+            return "only a global service uses it";
+        }
+        String rejection = state.nodes().values().stream()
+                .filter(Nodes::isAvailable)
+                .sorted(Comparator.comparing(DisplayFormat::name))
+                .flatMap(node -> Stream.ofNullable(group.rejection(state, node, check))
+                        .map(why -> DisplayFormat.name(node) + ": " + why))
+                .findFirst()
+                .orElse(null);
+        if (volume.getMove().getDraining() && volume.getMove().getPhase() != Phase.COMPLETED) {
+            return "its last move did not finish; see \"skep volume inspect " + volume.getName() + "\"";
+        }
+        return rejection == null ? "no other node is available" : "no node can take it (" + rejection + ")";
     }
 
     private void wakeAt(Instant time) {

@@ -10,6 +10,8 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.SecretJson;
+import io.skep.control.rotation.DataVersion;
+import io.skep.control.rotation.VersionRules;
 import io.skep.store.Kind;
 import io.skep.wire.Annotations;
 import io.skep.wire.Command;
@@ -20,21 +22,29 @@ import io.skep.wire.CreateConfigRequest;
 import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.RemoveConfigRequest;
 import io.skep.wire.RemoveSecretRequest;
+import io.skep.wire.RotateData;
 import io.skep.wire.Secret;
 import io.skep.wire.SecretSpec;
 import io.skep.wire.UpdateConfigRequest;
 import io.skep.wire.UpdateSecretRequest;
 import io.skep.wire.Version;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
-/** {@code /secrets} and {@code /configs}, which differ only in their JSON and their commands. */
+/**
+ * {@code /secrets} and {@code /configs}, which differ only in their JSON and their commands.
+ *
+ * <p>Lists omit old versions: the docker CLI resolves names through them, and {@code docker stack rm} would fail on a
+ * version that is removed meanwhile.
+ */
 public final class SecretEndpoints {
     private static final Resource<Secret, SecretSpec> SECRETS = new Resource<>(
             Kind.SECRET,
-            secret -> !secret.getInternal(),
+            secret -> !secret.getInternal() && !secret.getVersionInfo().getSuperseded(),
             secret -> secret.getSpec().getAnnotations(),
             SecretJson::readSecret,
             SecretJson::write,
@@ -50,7 +60,7 @@ public final class SecretEndpoints {
 
     private static final Resource<Config, ConfigSpec> CONFIGS = new Resource<>(
             Kind.CONFIG,
-            _ -> true,
+            config -> !config.getVersionInfo().getSuperseded(),
             config -> config.getSpec().getAnnotations(),
             SecretJson::readConfig,
             SecretJson::write,
@@ -137,9 +147,33 @@ public final class SecretEndpoints {
         Version version = Version.newBuilder()
                 .setIndex(call.versionIndex(resource.kind().toString()))
                 .build();
-        String id = resource.kind().id(find(resource.kind(), call));
-        clusterProvider.execute(command -> resource.update().fill(command, id, version, spec));
+        DataVersion named = Objects.requireNonNull(DataVersion.ofObject(find(resource.kind(), call)));
+        DataVersion rotated = version.equals(named.meta().getVersion())
+                ? rotateIfLabelled(named, SecretJson.readSecret(call.json()))
+                : null;
+        String id = rotated == null ? named.id() : rotated.id();
+        Version expected = rotated == null ? version : rotated.meta().getVersion();
+        clusterProvider.execute(command -> resource.update().fill(command, id, expected, spec));
         return Reply.empty(200);
+    }
+
+    /**
+     * Makes the data of an update current if its label allows that, and returns that version. {@code docker stack
+     * deploy} then updates the services itself.
+     */
+    private @Nullable DataVersion rotateIfLabelled(DataVersion named, SecretSpec spec) {
+        Annotations annotations = spec.getAnnotations();
+        if (!VersionRules.rotatesOnUpdate(annotations)
+                || spec.getData().isEmpty()
+                || !annotations.getName().equals(named.name())) {
+            return null;
+        }
+        RotateData.Builder request =
+                RotationEndpoints.request(named, spec.getData()).setTemplating(spec.getTemplating());
+        String id = clusterProvider
+                .execute(command -> command.setRotateData(request))
+                .getId();
+        return named.kind().get(clusterProvider.cluster().localState(), id);
     }
 
     private <T extends Message> T find(Kind<T> kind, Call call) {

@@ -1,0 +1,30 @@
+package io.skep.control.balance;
+
+import io.skep.wire.Task;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What a drain of a node would do to its tasks and their data. The targets are a forecast: the scheduler decides when
+ * the drain happens.
+ */
+public record DrainPreview(List<TaskOutcome> tasks, List<DataOutcome> data) {
+    /** What happens to a task. */
+    public enum Action {
+        /** Its replacement runs before it stops. */
+        START_FIRST,
+        STOP_FIRST,
+        /** It runs until its pinned volumes have been copied, and then starts on their new node. */
+        WITH_VOLUMES,
+        /** It is not replaced. */
+        STOP,
+        /** No node can run its replacement. */
+        PENDING
+    }
+
+    /** The fate of a task; its target is the node of the replacement, or the empty string. */
+    public record TaskOutcome(Task task, Action action, String targetId, String reason) {}
+
+    /** The fate of some data; its target is empty if it stays or is not on any node. */
+    public record DataOutcome(TaskData data, boolean moves, String targetId, String reason, Set<String> services) {}
+}

@@ -1,0 +1,181 @@
+package io.skep.control.balance;
+
+import io.skep.control.balance.DrainPreview.Action;
+import io.skep.control.balance.DrainPreview.DataOutcome;
+import io.skep.control.balance.DrainPreview.TaskOutcome;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.TaskStates;
+import io.skep.control.orchestrator.MoveLabels;
+import io.skep.control.orchestrator.StartFirstDrainer;
+import io.skep.control.scheduler.NodeFit;
+import io.skep.control.scheduler.PlacementModel;
+import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.VolumeDrainer;
+import io.skep.control.volume.VolumePlacement;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Computes a {@link DrainPreview} by draining the node in a transaction that is never committed. */
+public final class DrainPreviewer {
+    private final ClusterState state;
+    private final String nodeId;
+    private final PlacementModel model;
+    private final Map<String, PlacementModel.Spread> spreads = new HashMap<>();
+
+    /** The IDs of the trial transaction are never stored, and planning volume moves draws no random numbers. */
+    private static final class TrialIds implements IdSource {
+        private int count;
+
+        @Override
+        public String nextId() {
+            return "trial" + count++;
+        }
+
+        @Override
+        public byte[] randomBytes(int length) {
+            throw new UnsupportedOperationException("a drain preview has no random source");
+        }
+
+        @Override
+        public int nextInt(int bound) {
+            throw new UnsupportedOperationException("a drain preview has no random source");
+        }
+    }
+
+    private DrainPreviewer(ClusterState state, String nodeId) {
+        this.state = state;
+        this.nodeId = nodeId;
+        this.model = new PlacementModel(state);
+    }
+
+    public static DrainPreview preview(ClusterState state, Node node, Instant now) {
+        Transaction trial = new Transaction(state, now);
+        trial.put(
+                Kind.NODE,
+                node.toBuilder()
+                        .setSpec(node.getSpec().toBuilder().setAvailability(NodeSpec.Availability.DRAIN))
+                        .build());
+        new VolumeDrainer(trial.state(), new TrialIds(), NodeFit::rejection).act(trial, now);
+        return new DrainPreviewer(trial.state(), node.getId()).preview();
+    }
+
+    private DrainPreview preview() {
+        List<TaskOutcome> outcomes = new ArrayList<>();
+        Map<TaskData, Set<String>> users =
+                new TreeMap<>(Comparator.comparing(TaskData::kind).thenComparing(TaskData::name));
+        VolumeRecords.pinnedTo(state, nodeId)
+                .forEach(name -> users.put(new TaskData(name, TaskData.Location.PINNED), new TreeSet<>()));
+        List<Task> tasks = state.tasksOfNode(nodeId).stream()
+                .filter(task -> TaskStates.isDesired(task) && Scheduler.usesNodeResources(task))
+                .sorted(Comparator.comparing(
+                                (Task task) -> task.getServiceAnnotations().getName())
+                        .thenComparingLong(Task::getSlot)
+                        .thenComparing(Task::getId))
+                .toList();
+        for (Task task : tasks) {
+            Service service = state.services().get(task.getServiceId());
+            if (service == null) {
+                continue;
+            }
+            outcomes.add(outcome(service, task));
+            for (Mount mount : task.getSpec().getContainer().getMountsList()) {
+                TaskData data = TaskData.of(state, task, mount);
+                if (data != null && data.kind() != TaskData.Location.REMOTE) {
+                    users.computeIfAbsent(data, _ -> new TreeSet<>()).add(DisplayFormat.serviceName(service));
+                }
+            }
+        }
+        return new DrainPreview(
+                outcomes,
+                users.entrySet().stream()
+                        .map(each -> outcome(each.getKey(), each.getValue()))
+                        .toList());
+    }
+
+    private TaskOutcome outcome(Service service, Task task) {
+        if (TaskStates.isGlobal(service)) {
+            return new TaskOutcome(task, Action.STOP, "", "a global service has no replacement on another node");
+        }
+        Task next = task.toBuilder().setSpec(service.getSpec().getTask()).build();
+        PlacementModel.Spread spread = spreads.computeIfAbsent(service.getId(), _ -> model.new Spread(next));
+        for (VolumeRecord volume : VolumePlacement.of(state, task).volumes()) {
+            if (volume.getKind() == VolumeRecord.Kind.PINNED) {
+                String targetId = targetId(volume);
+                if (targetId.isEmpty()) {
+                    return new TaskOutcome(
+                            task,
+                            Action.PENDING,
+                            "",
+                            "its volume " + volume.getName() + " cannot move: " + obstacle(volume));
+                }
+                move(spread, task, targetId);
+                return new TaskOutcome(task, Action.WITH_VOLUMES, targetId, "");
+            }
+        }
+        if (!TaskStates.isReplacedWhenEvicted(task)) {
+            return new TaskOutcome(task, Action.STOP, "", "its restart condition is none");
+        }
+        boolean startsFirst = isUp() && StartFirstDrainer.applies(state, service, task);
+        if (spread.targets().isEmpty()) {
+            String stop = startsFirst
+                    ? "; it is stopped after " + DisplayFormat.duration(MoveLabels.drainTimeout(service.getSpec()))
+                    : "";
+            return new TaskOutcome(task, Action.PENDING, "", "no suitable node (" + spread.rejections() + ")" + stop);
+        }
+        String targetId = spread.targets().getFirst();
+        move(spread, task, targetId);
+        return new TaskOutcome(task, startsFirst ? Action.START_FIRST : Action.STOP_FIRST, targetId, "");
+    }
+
+    private static void move(PlacementModel.Spread spread, Task task, String targetId) {
+        spread.remove(task);
+        var _ = spread.add(task, targetId);
+    }
+
+    private boolean isUp() {
+        Node node = state.nodes().get(nodeId);
+        return node != null && node.getStatus().getState() != NodeStatus.State.DOWN;
+    }
+
+    private DataOutcome outcome(TaskData data, Set<String> services) {
+        VolumeRecord volume = state.volumes().get(data.name());
+        if (data.kind() == TaskData.Location.PINNED && volume != null) {
+            String targetId = targetId(volume);
+            String reason = !targetId.isEmpty() ? "" : services.isEmpty() ? "no task uses it" : obstacle(volume);
+            return new DataOutcome(data, !targetId.isEmpty(), targetId, reason, services);
+        }
+        String reason = switch (data.kind()) {
+            case BIND -> "it is a path on the host";
+            case LOCAL -> "it is not pinned, so a replacement finds another volume or an empty one";
+            case PINNED, SHARED, REMOTE -> "it is on the cluster file system";
+        };
+        return new DataOutcome(data, !data.staysOnNode(), "", reason, services);
+    }
+
+    private static String targetId(VolumeRecord volume) {
+        return VolumeRecords.isMoving(volume) ? volume.getMove().getTargetId() : "";
+    }
+
+    private String obstacle(VolumeRecord volume) {
+        return VolumeDrainer.obstacle(state, volume, NodeFit::rejection);
+    }
+}

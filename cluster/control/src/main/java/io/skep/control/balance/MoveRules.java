@@ -1,0 +1,95 @@
+package io.skep.control.balance;
+
+import io.skep.control.model.Nodes;
+import io.skep.control.model.TaskStates;
+import io.skep.control.orchestrator.MoveLabels;
+import io.skep.control.orchestrator.TaskFreshness;
+import io.skep.control.scheduler.NodeLoad;
+import io.skep.control.volume.NamedMount;
+import io.skep.store.ClusterState;
+import io.skep.wire.Mount;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.UpdateConfig;
+import io.skep.wire.UpdateStatus.UpdateState;
+import io.skep.wire.VolumeRecord;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which tasks a rebalance may move. */
+final class MoveRules {
+    private MoveRules() {}
+
+    static boolean isUpdating(Service service) {
+        return switch (service.getUpdateStatus().getState()) {
+            case UPDATING, ROLLBACK_STARTED -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns why the tasks of a replicated service stay where they are, or null. */
+    static @Nullable String obstacle(ClusterState state, Service service, Task task) {
+        ServiceSpec spec = service.getSpec();
+        UpdateState update = service.getUpdateStatus().getState();
+        if (MoveLabels.hasRebalance(spec, false)) {
+            return "it has the label " + MoveLabels.REBALANCE + "=false";
+        } else if (isUpdating(service)) {
+            return "it is being updated";
+        } else if (update == UpdateState.PAUSED || update == UpdateState.ROLLBACK_PAUSED) {
+            return "its update is paused";
+        } else if (!TaskStates.isReplacedWhenEvicted(task)) {
+            return "its restart condition is none";
+        }
+        for (NamedMount mount : NamedMount.of(task)) {
+            VolumeRecord volume = state.volumes().get(mount.name());
+            if (volume != null && volume.getKind() == VolumeRecord.Kind.PINNED) {
+                return "its volume " + mount.name() + " is pinned";
+            } else if (volume != null && mount.isWriter()) {
+                return "its shared volume " + mount.name() + " has one writer, so the replacement cannot start first";
+            }
+        }
+        String tie = MoveLabels.hasRebalance(spec, true) ? null : tieToNode(state, spec, task);
+        return tie == null ? null : tie + "; set the label " + MoveLabels.REBALANCE + "=true to move it anyway";
+    }
+
+    private static @Nullable String tieToNode(ClusterState state, ServiceSpec spec, Task task) {
+        for (Mount mount : task.getSpec().getContainer().getMountsList()) {
+            TaskData data = TaskData.of(state, task, mount);
+            if (data != null && data.staysOnNode()) {
+                return data.kind() == TaskData.Location.BIND
+                        ? "it can write to " + data.name() + " on its node"
+                        : "its volume " + data.name() + " would stay behind";
+            }
+            if (data != null
+                    && data.kind() == TaskData.Location.REMOTE
+                    && !mount.getReadonly()
+                    && spec.getUpdate().getOrder() != UpdateConfig.UpdateOrder.START_FIRST) {
+                return "two of its tasks would write to volume " + data.name();
+            }
+        }
+        if (!NodeLoad.hostPorts(task).isEmpty() || usesHostNetwork(task)) {
+            return "clients reach it at its node's address";
+        }
+        return task.getSpec().getContainer().getHostOptions().getDevicesCount() > 0
+                ? "it uses a device of its node"
+                : null;
+    }
+
+    private static boolean usesHostNetwork(Task task) {
+        return task.getNetworksList().stream()
+                .anyMatch(attachment -> attachment
+                        .getNetwork()
+                        .getSpec()
+                        .getAnnotations()
+                        .getName()
+                        .equals("host"));
+    }
+
+    /** Returns whether a task runs, is up to date, and is on a node that is ready and active. */
+    static boolean isSettled(ClusterState state, Service service, Task task) {
+        return TaskStates.isServing(task)
+                && !task.hasHandover()
+                && Nodes.isAvailable(state.nodes().get(task.getNodeId()))
+                && !TaskFreshness.isDirty(state, service, task);
+    }
+}

@@ -1,0 +1,246 @@
+package io.skep.control.balance;
+
+import io.skep.control.balance.RebalancePlan.PlannedMove;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.TaskStates;
+import io.skep.control.scheduler.PlacementModel;
+import io.skep.store.ClusterState;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Plans the moves that even out the tasks of replicated services.
+ *
+ * <p>The goals are the scheduler's, in its order: each service is even across the branches of its spread preferences,
+ * then across nodes, and then all tasks together are even across nodes. A move is tried only if it improves one goal
+ * and worsens no earlier one, so planning ends, and an even cluster has no moves. The plan is the net result of these
+ * trial moves: no task moves twice, and no node both gains and loses tasks of one service.
+ *
+ * <p>A plan has at most {@value #MOVES_MAX} moves. It costs O(tasks + services × nodes), and each trial move O(nodes)
+ * for each service on its source.
+ */
+public final class RebalancePlanner {
+    static final int MOVES_MAX = 500;
+
+    /** The movable tasks of one service. */
+    private static final class Movable {
+        final PlacementModel.Spread spread;
+        /** As they are, in the order of their slots. */
+        final List<Task> tasks;
+        /** After the trial moves, by node ID. */
+        final Map<String, Deque<Task>> byNode = new TreeMap<>();
+        /** Arrivals minus departures, by node ID. */
+        final Map<String, Integer> net = new TreeMap<>();
+
+        Movable(PlacementModel model, List<Task> tasks) {
+            this.spread = model.new Spread(tasks.getFirst());
+            this.tasks = tasks;
+            tasks.forEach(task -> byNode.computeIfAbsent(task.getNodeId(), _ -> new ArrayDeque<>())
+                    .add(task));
+        }
+
+        /** Returns by how many moves the plan would grow: one that redirects or undoes an earlier move is free. */
+        int cost(String sourceId, String targetId) {
+            return (net.getOrDefault(sourceId, 0) > 0 ? 0 : 1) - (net.getOrDefault(targetId, 0) < 0 ? 1 : 0);
+        }
+    }
+
+    /** A move that is considered. */
+    private static final class Trial {
+        static final Comparator<Trial> BEST_LAST = Comparator.<Trial, int[]>comparing(
+                        trial -> trial.gain, Arrays::compare)
+                .thenComparingInt(trial -> -trial.service.cost(trial.sourceId, trial.targetId));
+
+        final Movable service;
+        final String sourceId;
+        final String targetId;
+        final int[] gain;
+
+        Trial(Movable service, String sourceId, String targetId) {
+            this.service = service;
+            this.sourceId = sourceId;
+            this.targetId = targetId;
+            this.gain = service.spread.gain(sourceId, targetId);
+        }
+
+        /** Returns the first goal that the move affects if it improves that one, and -1 otherwise. */
+        int improvedGoal() {
+            for (int goal = 0; goal < gain.length; goal++) {
+                if (gain[goal] != 0) {
+                    return gain[goal] > 0 ? goal : -1;
+                }
+            }
+            return -1;
+        }
+
+        boolean improvesSpread() {
+            return improvedGoal() >= 0 && improvedGoal() < gain.length - 1;
+        }
+    }
+
+    private final ClusterState state;
+    private final PlacementModel model;
+    private final List<Movable> services = new ArrayList<>();
+    private final Map<String, Set<Movable>> servicesByNode = new TreeMap<>();
+    private final Map<String, String> skipped = new TreeMap<>();
+    private boolean unsettled;
+    private int moves;
+
+    private RebalancePlanner(ClusterState state) {
+        this.state = state;
+        this.model = new PlacementModel(state);
+    }
+
+    /**
+     * Plans a rebalance.
+     *
+     * @param excluded the IDs of services whose tasks stay
+     */
+    public static RebalancePlan plan(ClusterState state, Set<String> excluded) {
+        RebalancePlanner planner = new RebalancePlanner(state);
+        Map<String, Integer> totals = new TreeMap<>();
+        state.nodes().values().forEach(node -> totals.put(node.getId(), planner.model.total(node.getId())));
+        state.services().values().stream()
+                .filter(service -> service.getSpec().hasReplicated() && !excluded.contains(service.getId()))
+                .sorted(Comparator.comparing(DisplayFormat::serviceName))
+                .forEach(planner::add);
+        boolean moved = true;
+        while (moved) {
+            // A move can free the resources that another one needs.
+            moved = planner.spreadServices();
+            moved |= planner.evenTotals();
+        }
+        return new RebalancePlan(
+                planner.netMoves(), planner.skipped, totals, planner.moves >= MOVES_MAX, planner.unsettled);
+    }
+
+    private void add(Service service) {
+        Map<Long, List<Task>> slots = state.tasksOfService(service.getId()).stream()
+                .filter(task -> TaskStates.isDesired(task) && !TaskStates.isTerminal(task))
+                .collect(Collectors.groupingBy(Task::getSlot, TreeMap::new, Collectors.toList()));
+        List<Task> movable = new ArrayList<>();
+        for (List<Task> slot : slots.values()) {
+            Task task = slot.getFirst();
+            String obstacle = MoveRules.obstacle(state, service, task);
+            if (obstacle != null) {
+                skipped.putIfAbsent(DisplayFormat.serviceName(service), obstacle);
+                unsettled |= MoveRules.isUpdating(service);
+            } else if (slot.size() == 1 && MoveRules.isSettled(state, service, task)) {
+                // A task can stay through a change of the placement, which its replacement would have.
+                movable.add(
+                        task.toBuilder().setSpec(service.getSpec().getTask()).build());
+            } else {
+                unsettled |= slot.size() > 1 || !TaskStates.isServing(task);
+            }
+        }
+        if (!movable.isEmpty()) {
+            Movable added = new Movable(model, movable);
+            services.add(added);
+            added.byNode.keySet().forEach(nodeId -> servicesOn(nodeId).add(added));
+        }
+    }
+
+    private Set<Movable> servicesOn(String nodeId) {
+        return servicesByNode.computeIfAbsent(nodeId, _ -> new LinkedHashSet<>());
+    }
+
+    private boolean spreadServices() {
+        boolean moved = false;
+        for (Movable service : services) {
+            while (moves < MOVES_MAX) {
+                Trial best = service.byNode.keySet().stream()
+                        .flatMap(sourceId -> trials(service, sourceId))
+                        .filter(Trial::improvesSpread)
+                        .max(Trial.BEST_LAST)
+                        .orElse(null);
+                if (best == null) {
+                    break;
+                }
+                apply(best);
+                moved = true;
+            }
+        }
+        return moved;
+    }
+
+    /** Takes from the fullest node that can give, as a task from any other might have to be replaced later. */
+    private boolean evenTotals() {
+        Comparator<Trial> bestFirst = Comparator.<Trial>comparingInt(trial -> model.total(trial.targetId))
+                .thenComparingInt(trial -> trial.service.cost(trial.sourceId, trial.targetId));
+        Comparator<String> fullestFirst = Comparator.<String>comparingInt(nodeId -> -model.total(nodeId))
+                .thenComparing(Comparator.naturalOrder());
+        TreeSet<String> sources = new TreeSet<>(fullestFirst);
+        sources.addAll(servicesByNode.keySet());
+        boolean moved = false;
+        while (!sources.isEmpty() && moves < MOVES_MAX) {
+            String sourceId = sources.removeFirst();
+            Trial best = servicesOn(sourceId).stream()
+                    .flatMap(service -> trials(service, sourceId))
+                    .filter(trial -> trial.improvedGoal() >= 0)
+                    .min(bestFirst)
+                    .orElse(null);
+            if (best != null) {
+                sources.remove(best.targetId);
+                apply(best);
+                sources.addAll(List.of(sourceId, best.targetId));
+                moved = true;
+            }
+        }
+        return moved;
+    }
+
+    private static Stream<Trial> trials(Movable service, String sourceId) {
+        return service.spread.targets().stream()
+                .filter(targetId -> !targetId.equals(sourceId) && service.spread.accepts(targetId))
+                .map(targetId -> new Trial(service, sourceId, targetId));
+    }
+
+    private void apply(Trial trial) {
+        Movable service = trial.service;
+        moves += service.cost(trial.sourceId, trial.targetId);
+        Deque<Task> onSource = Objects.requireNonNull(service.byNode.get(trial.sourceId));
+        Task task = onSource.removeLast();
+        if (onSource.isEmpty()) {
+            service.byNode.remove(trial.sourceId);
+            servicesOn(trial.sourceId).remove(service);
+        }
+        service.spread.remove(task);
+        service.byNode
+                .computeIfAbsent(trial.targetId, _ -> new ArrayDeque<>())
+                .add(service.spread.add(task, trial.targetId));
+        servicesOn(trial.targetId).add(service);
+        service.net.merge(trial.sourceId, -1, Integer::sum);
+        service.net.merge(trial.targetId, 1, Integer::sum);
+    }
+
+    private List<PlannedMove> netMoves() {
+        List<PlannedMove> planned = new ArrayList<>();
+        for (Movable service : services) {
+            Deque<String> arrivals = new ArrayDeque<>();
+            service.net.forEach((nodeId, net) -> arrivals.addAll(Collections.nCopies(Math.max(0, net), nodeId)));
+            Map<String, Integer> net = new HashMap<>(service.net);
+            for (Task task : service.tasks.reversed()) {
+                if (net.merge(task.getNodeId(), 1, Integer::sum) <= 0) {
+                    planned.add(new PlannedMove(task, arrivals.removeFirst()));
+                }
+            }
+        }
+        return planned;
+    }
+}

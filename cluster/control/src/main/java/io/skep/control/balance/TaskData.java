@@ -1,0 +1,61 @@
+package io.skep.control.balance;
+
+import io.skep.control.volume.NamedMount;
+import io.skep.store.ClusterState;
+import io.skep.wire.Mount;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Data that a task mounts and that outlives it.
+ *
+ * @param name the name of the volume, or the path on the host
+ */
+public record TaskData(String name, Location kind) {
+    /** Where the data is. */
+    public enum Location {
+        PINNED,
+        SHARED,
+        /** In a volume of the node that is not pinned. */
+        LOCAL,
+        /** In a writable directory or file of the host. */
+        BIND,
+        /** With a volume plugin or on a file server. */
+        REMOTE
+    }
+
+    /** Returns the data of a mount, or null if the task can keep nothing there. */
+    static @Nullable TaskData of(ClusterState state, Task task, Mount mount) {
+        if (mount.getType() == Mount.Type.BIND) {
+            return mount.getReadonly() ? null : new TaskData(mount.getSource(), Location.BIND);
+        }
+        if (mount.getType() != Mount.Type.VOLUME || mount.getSource().isEmpty()) {
+            return null;
+        }
+        NamedMount named = NamedMount.of(task).stream()
+                .filter(each -> each.mount().equals(mount))
+                .findFirst()
+                .orElse(null);
+        if (named == null) {
+            // With "o=bind", the device is a directory of the node.
+            boolean onNode = NamedMount.isLocal(mount)
+                    || mount.getVolumeOptions()
+                            .getDriverConfig()
+                            .getOptionsOrDefault("o", "")
+                            .contains("bind");
+            return new TaskData(mount.getSource(), onNode ? Location.LOCAL : Location.REMOTE);
+        }
+        VolumeRecord volume = state.volumes().get(named.name());
+        if (volume != null) {
+            return new TaskData(
+                    named.name(), volume.getKind() == VolumeRecord.Kind.PINNED ? Location.PINNED : Location.SHARED);
+        }
+        return named.isEphemeral() ? null : new TaskData(named.name(), Location.LOCAL);
+    }
+
+    /** Returns whether a replacement on another node would not find the data. */
+    boolean staysOnNode() {
+        return kind == Location.LOCAL || kind == Location.BIND;
+    }
+}

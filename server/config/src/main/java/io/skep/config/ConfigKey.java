@@ -235,6 +235,13 @@ enum ConfigKey {
             Type.STRING,
             "HOST:PORT",
             "address on which to serve Prometheus metrics at /metrics"),
+    METRICS_CONTAINERS(
+            "metrics-containers",
+            "",
+            "--metrics-containers",
+            Type.BOOLEAN,
+            "",
+            "also serve per-container metrics, and the names of services and nodes"),
     SHUTDOWN_TIMEOUT(
             "shutdown-timeout",
             "",

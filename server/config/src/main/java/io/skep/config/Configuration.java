@@ -38,7 +38,7 @@ public record Configuration(
         Lan lan,
         Log log,
         String auditSyslog,
-        Optional<HostAndPort> metricsAddress,
+        Optional<Metrics> metrics,
         Optional<Duration> shutdownTimeout,
         Engine engine) {
 
@@ -65,10 +65,13 @@ public record Configuration(
                 lan,
                 next.log,
                 auditSyslog,
-                metricsAddress,
+                metrics,
                 next.shutdownTimeout,
                 engine);
     }
+
+    /** The metrics endpoint; {@code containers} adds per-container metrics and names. */
+    public record Metrics(HostAndPort address, boolean containers) {}
 
     /** The TLS mode of {@code tcp://} listeners. */
     public enum TlsMode {

@@ -171,7 +171,7 @@ final class ConfigurationResolver {
                 lan(),
                 log,
                 auditSyslog(),
-                metricsAddress(),
+                metrics(),
                 shutdownTimeout(),
                 engine());
     }
@@ -632,6 +632,17 @@ final class ConfigurationResolver {
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("expected a URL, such as https://mirror.example:5000", e);
         }
+    }
+
+    private Optional<Configuration.Metrics> metrics() {
+        Optional<HostAndPort> address = metricsAddress();
+        RawSetting setting = single(ConfigKey.METRICS_CONTAINERS, "false", DEFAULT);
+        boolean containers = bool(ConfigKey.METRICS_CONTAINERS, setting);
+        if (containers && address.isEmpty()) {
+            throw ConfigurationException.value(
+                    setting.source() + ": metrics-containers requires metrics-addr; set that too");
+        }
+        return address.map(endpoint -> new Configuration.Metrics(endpoint, containers));
     }
 
     private Optional<HostAndPort> metricsAddress() {

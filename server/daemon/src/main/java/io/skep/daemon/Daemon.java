@@ -17,6 +17,8 @@ import io.skep.config.Configuration.LogLevel;
 import io.skep.config.Configuration.TlsMode;
 import io.skep.config.ConfigurationException;
 import io.skep.config.LoadedConfiguration;
+import io.skep.daemon.metrics.MetricSources;
+import io.skep.daemon.metrics.MetricsServer;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.gc.ServiceImages;
@@ -33,6 +35,7 @@ import io.skep.task.EngineExecutor;
 import io.skep.task.TaskNode;
 import io.skep.wire.Platform;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -159,8 +162,8 @@ final class Daemon {
         ApiListeners listeners =
                 register("listeners", new ApiListeners(configuration, serviceManager, serverCertificates));
         NodeRunner node = new NodeRunner(nodeSettings(engine, clock));
-        ApiServer server =
-                register("API server", new ApiServer(engineInfo(dataFolder.engineId()), node, engine, auditCopy()));
+        EngineInfo info = engineInfo(dataFolder.engineId());
+        ApiServer server = register("API server", new ApiServer(info, node, engine, auditCopy()));
         // Closed before the API server, so that requests are still served during the leadership transfer.
         register("node", node);
         node.start();
@@ -179,10 +182,11 @@ final class Daemon {
         BackupScheduler backups =
                 register("backup scheduler", new BackupScheduler(restic, conditions, Clock.systemUTC()));
         schedule(BackupScheduler.PERIOD, () -> backups.check(ManagerBackupCluster.ifLeader(node, engine)));
-        if (configuration.metricsAddress().isPresent()) {
-            register(
-                    "metrics",
-                    MetricsServer.serve(configuration.metricsAddress().get(), BuildVersion.CURRENT, node));
+        if (configuration.metrics().isPresent()) {
+            Configuration.Metrics metrics = configuration.metrics().get();
+            serveMetrics(
+                    metrics.address(),
+                    new MetricSources(info, node, engine, server, this::apiCertificates, metrics.containers()));
         }
         listeners.open(server);
         HeapTrimmer heap = HeapTrimmer.ofThisProcess();
@@ -192,6 +196,19 @@ final class Daemon {
             }
         });
         Signals.handle("HUP", () -> housekeeping.execute(this::reload));
+    }
+
+    private void serveMetrics(HostAndPort address, MetricSources sources) throws StartException {
+        try {
+            register("metrics", MetricsServer.serve(address, sources));
+        } catch (IOException e) {
+            throw new StartException("failed to listen on metrics-addr " + address + ": " + e.getMessage(), e);
+        }
+    }
+
+    private List<X509Certificate> apiCertificates() {
+        ServerCertificates current = certificates;
+        return current == null ? List.of() : current.inUse();
     }
 
     /** On the manager of a large cluster, a full collection would pause long enough to trigger an election. */

@@ -1,0 +1,48 @@
+package io.skep.daemon.metrics;
+
+import io.skep.engine.Engine;
+import io.skep.engine.container.Container;
+import io.skep.manager.ClusterAccess;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+
+/** Collects all metrics. It never waits for a quorum or for the engine to start. Not thread-safe. */
+final class MetricsScraper {
+    private static final int LENGTH_MARGIN = 16 << 10;
+
+    private final MetricSources sources;
+    private final ActivityMetrics activity;
+    private final TaskActivity tasks = new TaskActivity();
+    private int lastLength;
+
+    MetricsScraper(MetricSources sources) {
+        this.sources = sources;
+        this.activity = new ActivityMetrics(sources);
+    }
+
+    byte[] scrape() {
+        Exposition out = new Exposition(lastLength + LENGTH_MARGIN);
+        Instant now = Instant.now();
+        Engine engine = sources.engine();
+        Collection<Container> containers =
+                engine != null && engine.description().ready()
+                        ? engine.containers().listed()
+                        : List.of();
+        ClusterAccess cluster = sources.node().cluster();
+        activity.follow(cluster);
+        tasks.follow(cluster);
+
+        new NodeMetrics(out, sources).write(containers, cluster != null);
+        activity.write(out, cluster != null);
+        if (cluster != null) {
+            new ClusterMetrics(out, sources, cluster, now).write(tasks);
+        }
+        if (sources.exposesNames()) {
+            new ContainerMetrics(out, containers).write(now);
+        }
+        byte[] page = out.toBytes();
+        lastLength = page.length;
+        return page;
+    }
+}

@@ -2,7 +2,6 @@ package io.skep.control.dependency;
 
 import io.skep.control.dependency.Dependency.Condition;
 import io.skep.control.job.JobRuns;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.JobRun;
@@ -14,6 +13,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -59,10 +59,7 @@ public final class DependencyCheck {
         Obstacle optional = null;
         for (Dependency dependency : Dependency.of(service)) {
             Obstacle obstacle = obstacle(dependency);
-            // An automatic rollback can close a cycle, which must not block its services for ever.
-            if (obstacle == null
-                    || !DependencyGraph.cycle(state, DisplayFormat.serviceName(service), List.of(dependency))
-                            .isEmpty()) {
+            if (obstacle == null || DependencyGraph.isCyclicSinceRollback(state, service, List.of(dependency))) {
                 continue;
             }
             if (obstacle.required()) {
@@ -104,14 +101,11 @@ public final class DependencyCheck {
     }
 
     private @Nullable Service consult(Dependency dependency) {
-        Service service = state.services().byName(dependency.service());
-        if (service != null) {
-            consulted.add(service.getId());
-        }
-        return service;
+        consulted.add(dependency.service().toLowerCase(Locale.ROOT));
+        return state.services().byName(dependency.service());
     }
 
-    /** Returns the IDs of the services whose tasks the results so far depend on. */
+    /** Returns the names, in lower case, of the services that the results so far depend on. */
     public Set<String> consulted() {
         return consulted;
     }

@@ -21,7 +21,7 @@ public final class DependencyGraph {
      * Puts the dependency label of a created or updated service into effect.
      *
      * @param before null for a new service
-     * @throws CommandException if the label is invalid or closes a cycle, unless the service has it already
+     * @throws CommandException if the label is invalid or closes a cycle, unless an earlier release stored it
      */
     public static Service withDependencies(ClusterState state, @Nullable Service before, Service after) {
         try {
@@ -37,11 +37,22 @@ public final class DependencyGraph {
                     ? after
                     : after.toBuilder().setOrdered(true).build();
         } catch (CommandException e) {
-            if (before != null && Dependency.label(before.getSpec()).equals(Dependency.label(after.getSpec()))) {
+            if (before != null
+                    && !before.getOrdered()
+                    && Dependency.label(before.getSpec()).equals(Dependency.label(after.getSpec()))) {
                 return after;
             }
             throw e;
         }
+    }
+
+    /** Returns whether an automatic rollback, which is not validated, closed a cycle with these dependencies. */
+    public static boolean isCyclicSinceRollback(ClusterState state, Service service, List<Dependency> dependencies) {
+        return switch (service.getUpdateStatus().getState()) {
+            case ROLLBACK_STARTED, ROLLBACK_PAUSED, ROLLBACK_COMPLETED ->
+                !cycle(state, DisplayFormat.serviceName(service), dependencies).isEmpty();
+            default -> false;
+        };
     }
 
     /** Returns the names on a shortest cycle through a service with these dependencies, or an empty list. */

@@ -104,8 +104,11 @@ final class StartExplainer {
     /** Adds a finding if a service has the dependency label without its effect. */
     void addIgnoredLabel(Service service, FindingCollector findings) {
         String name = DisplayFormat.serviceName(service);
-        if (!DependencyGraph.cycle(state, name, Dependency.of(service)).isEmpty()) {
-            findings.add(name, Diagnosis.of("a rollback closed a dependency cycle, whose dependencies are ignored"));
+        if (DependencyGraph.isCyclicSinceRollback(state, service, Dependency.of(service))) {
+            findings.add(
+                    name,
+                    Diagnosis.of(
+                            "a rollback closed a dependency cycle, so it does not wait for the services in that cycle"));
         } else if (!service.getOrdered()
                 && !service.getSpec()
                         .getAnnotations()

@@ -4,6 +4,7 @@ import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyCheck.Obstacle;
+import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
@@ -20,6 +21,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -42,13 +44,15 @@ public final class StartOrder implements Loop {
     private static final Duration RECHECK = Duration.ofMillis(500);
 
     private final NodeLiveness liveness;
-    /** For each service with unassigned tasks, the services whose tasks its last check read. */
+    /** For each service with unassigned tasks, the names of the services that its last check read. */
     private final Map<String, Set<String>> waiting = new LinkedHashMap<>();
 
+    /** The inverse of {@link #waiting}. */
     private final Map<String, Set<String>> dependents = new HashMap<>();
+
     private final SequencedSet<String> toCheck = new LinkedHashSet<>();
     private final Deadlines rechecks = new Deadlines();
-    private boolean servicesOrNodesChanged;
+    private boolean nodesChanged;
 
     public StartOrder(ClusterState state, NodeLiveness liveness) {
         this.liveness = liveness;
@@ -63,22 +67,28 @@ public final class StartOrder implements Loop {
             if (task.object().getHeld() || waiting.containsKey(serviceId)) {
                 toCheck.add(serviceId);
             }
-            if (!dependents.isEmpty()) {
-                toCheck.addAll(dependents.getOrDefault(serviceId, Set.of()));
+            checkDependents(task.object().getServiceAnnotations().getName());
+        } else if (event.object() instanceof Service service) {
+            if (service.getOrdered()) {
+                toCheck.add(service.getId());
             }
-            return;
+            checkDependents(DisplayFormat.serviceName(service));
+        } else {
+            nodesChanged |= event.kind() == Kind.NODE;
         }
-        if (event.after() instanceof Service service && service.getOrdered()) {
-            toCheck.add(service.getId());
+    }
+
+    private void checkDependents(String name) {
+        if (!dependents.isEmpty()) {
+            toCheck.addAll(dependents.getOrDefault(name.toLowerCase(Locale.ROOT), Set.of()));
         }
-        servicesOrNodesChanged |= event.kind() == Kind.SERVICE || event.kind() == Kind.NODE;
     }
 
     @Override
     public void act(Transaction transaction, Instant now) {
         rechecks.takeDue(now, toCheck);
-        if (servicesOrNodesChanged) {
-            servicesOrNodesChanged = false;
+        if (nodesChanged) {
+            nodesChanged = false;
             toCheck.addAll(waiting.keySet());
         }
         while (!toCheck.isEmpty() && !transaction.isFull()) {

@@ -49,6 +49,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
     private final Random random;
     private final SimulatedRunner.ContainerObserver witness;
     private final Consumer<List<Peer>> managers;
+    private final SimulatedLeases leases;
     private final TaskManager manager;
     private final Map<String, SimulatedController> controllers = new HashMap<>();
     private final Map<String, Task> assigned = new HashMap<>();
@@ -66,13 +67,15 @@ final class CheckedTaskManager implements InspectableTaskRunner {
             SimulatedProcess process,
             Random random,
             SimulatedRunner.ContainerObserver witness,
-            Consumer<List<Peer>> managers) {
+            Consumer<List<Peer>> managers,
+            ManagerConnector connector) {
         this.world = world;
         this.engine = engine;
         this.process = process;
         this.random = random;
         this.witness = witness;
         this.managers = managers;
+        this.leases = new SimulatedLeases(world, engine, process, connector);
         this.manager = new TaskManager(new Containers(), new CheckedStore(engine.openStore()), process);
     }
 
@@ -90,6 +93,9 @@ final class CheckedTaskManager implements InspectableTaskRunner {
     @Override
     public void start(ScheduledExecutorService serial) {
         manager.start(serial);
+        if (world.plan().hasSharedVolumes()) {
+            leases.keepRenewing();
+        }
         require(Objects.equals(networking, engine.networking), "did not recover its networks");
         for (Container each : engine.running()) {
             TaskStatus stored = engine.stored.get(each.task.getId());
@@ -278,7 +284,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
         @Override
         public TaskController controller(Task task) {
             SimulatedController made =
-                    new SimulatedController(world, engine, process, random, task, () -> dependencies);
+                    new SimulatedController(world, engine, leases, process, random, task, () -> dependencies);
             controllers.put(task.getId(), made);
             return made;
         }

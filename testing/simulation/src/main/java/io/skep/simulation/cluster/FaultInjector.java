@@ -3,6 +3,7 @@ package io.skep.simulation.cluster;
 import io.skep.simulation.consensus.SimulatedQuorum.Moment;
 import io.skep.simulation.invariants.KeyRules;
 import io.skep.simulation.invariants.TaskPredicates;
+import io.skep.simulation.invariants.VolumePredicates;
 import io.skep.simulation.workload.Action;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.wire.TaskState;
@@ -177,12 +178,39 @@ final class FaultInjector {
                     isolate(busy, UNTIL_DOWN_NANOS);
                 }
             }
+            case LOSE_WRITER -> loseWriter(action, random);
             case ROTATE_KEYS -> {
                 log(action, "all clocks advance by " + KeyRules.ROTATION_PERIOD.toHours() + " h");
                 nodes.forEach(each -> each.host.wallOffsetNanos += KeyRules.ROTATION_PERIOD.toNanos());
             }
             default -> throw new IllegalArgumentException(action.kind() + " is not a fault");
         }
+    }
+
+    /** The container runs on, for a time before or after the end of its lease. */
+    private void loseWriter(Action action, Random random) {
+        SimulatedNode writer = SpecGenerator.pick(
+                world.nodes().stream().filter(this::writesSharedVolume).toList(), random);
+        if (writer == null) {
+            return;
+        }
+        long nanos = UNTIL_DOWN_NANOS + random.nextLong(30 * SECOND);
+        if (random.nextBoolean()) {
+            log(action, writer + " is isolated for " + seconds(nanos));
+            isolate(writer, nanos);
+        } else {
+            log(action, writer + " is killed for " + seconds(nanos));
+            writer.crash(false);
+            later(nanos, writer::restart);
+        }
+    }
+
+    private boolean writesSharedVolume(SimulatedNode machine) {
+        String nodeId = machine.nodeId;
+        return nodeId != null
+                && world.invariants().state().tasksOfNode(nodeId).stream()
+                        .anyMatch(task -> TaskPredicates.is(task, TaskState.RUNNING)
+                                && !VolumePredicates.writtenShared(task).isEmpty());
     }
 
     private boolean runsJob(SimulatedNode machine) {

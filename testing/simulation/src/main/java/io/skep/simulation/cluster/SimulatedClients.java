@@ -153,7 +153,12 @@ final class SimulatedClients {
         }
         variations.vary(command, manager.store.state(), random);
         if (world.plan().hasVolumes()) {
-            VolumeWorkload.vary(command, manager.store.state(), world.volumes(), random);
+            VolumeWorkload.vary(
+                    command,
+                    manager.store.state(),
+                    world.volumes(),
+                    world.plan().hasSharedVolumes(),
+                    random);
         }
         // A separate random source, so that identities do not change the rest of the run.
         Random people = new Random(~action.seed());

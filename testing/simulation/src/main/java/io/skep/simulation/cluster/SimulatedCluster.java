@@ -160,6 +160,11 @@ public final class SimulatedCluster {
         return volumes;
     }
 
+    /** Returns whether a host has mounted the cluster file system; every third one has not. */
+    boolean hasFileSystem(SimulatedHost host) {
+        return plan.hasSharedVolumes() && host.address().hashCode() % 3 != 0;
+    }
+
     Invariants invariants() {
         return invariants;
     }

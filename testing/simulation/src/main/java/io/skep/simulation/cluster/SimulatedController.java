@@ -97,6 +97,7 @@ final class SimulatedController implements TaskController {
 
     private final SimulatedCluster world;
     private final SimulatedEngine engine;
+    private final SimulatedLeases leases;
     private final SimulatedProcess process;
     private final Random random;
     private final Task task;
@@ -108,12 +109,14 @@ final class SimulatedController implements TaskController {
     SimulatedController(
             SimulatedCluster world,
             SimulatedEngine engine,
+            SimulatedLeases leases,
             SimulatedProcess process,
             Random random,
             Task task,
             Supplier<Collection<String>> dependencies) {
         this.world = world;
         this.engine = engine;
+        this.leases = leases;
         this.process = process;
         this.random = random;
         this.task = task;
@@ -194,7 +197,7 @@ final class SimulatedController implements TaskController {
                 "is started while its desired state is READY");
         Container container = engine.container(task.getId());
         require(container != null, "is started and was not prepared");
-        return begin(work -> start(work, Objects.requireNonNull(container)));
+        return begin(work -> acquireAndStart(work, Objects.requireNonNull(container)));
     }
 
     /** Checks the node's copies of the task's pinned volumes, and fails the operation if one is missing or stale. */
@@ -210,6 +213,23 @@ final class SimulatedController implements TaskController {
             work.fail(e);
             return false;
         }
+    }
+
+    private void acquireAndStart(Work work, Container container) {
+        if (container.started) {
+            start(work, container);
+            return;
+        }
+        leases.acquire(container, admitted -> {
+            if (work.cancelled) {
+                return;
+            }
+            if (admitted) {
+                start(work, container);
+            } else {
+                work.fail(TaskFailure.waiting("waits for a shared volume"));
+            }
+        });
     }
 
     private void start(Work work, Container container) {
@@ -273,6 +293,9 @@ final class SimulatedController implements TaskController {
         Container container = engine.container(task.getId());
         if (container != null) {
             container.exit(SimulatedEngine.KILLED);
+            if (!container.started) {
+                container.confirmExit();
+            }
         }
         work.succeed();
     }

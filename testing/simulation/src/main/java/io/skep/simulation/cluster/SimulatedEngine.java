@@ -5,6 +5,8 @@ import io.skep.agent.task.FileTaskStore;
 import io.skep.agent.task.MemoryTaskStore;
 import io.skep.agent.task.TaskStore;
 import io.skep.linux.AtomicFiles;
+import io.skep.simulation.environment.SimulatedHost;
+import io.skep.simulation.invariants.VolumePredicates;
 import io.skep.simulation.workload.SimulatedImages;
 import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
@@ -42,6 +44,9 @@ final class SimulatedEngine {
         /** Called when the container exits. */
         Runnable waiter = () -> {};
 
+        /** When the watchdog kills it, if it writes to a shared volume. */
+        long leaseEndNanos;
+
         private Container(Task task) {
             this.task = task;
         }
@@ -70,18 +75,38 @@ final class SimulatedEngine {
             }
         }
 
+        /** Extends its lease, or revokes it with 0. The watchdog looks once a second, and needs no daemon. */
+        void leaseUntil(long endNanos) {
+            leaseEndNanos = endNanos == 0 ? 0 : Math.max(leaseEndNanos, endNanos);
+            after(Math.max(0, leaseEndNanos - world.time().nanos()) / 1_000_000 + WATCHDOG_MILLIS, () -> {
+                if (world.time().nanos() >= leaseEndNanos) {
+                    exit(KILLED);
+                }
+            });
+        }
+
+        /** Confirms that it no longer writes to its shared volumes, unless its host has lost power. */
+        void confirmExit() {
+            if (host.up) {
+                world.volumes().unmarkWriter(VolumePredicates.writtenShared(task), task.getId());
+            }
+        }
+
         void exit(int code) {
             if (isRunning()) {
                 exitCode = code;
+                confirmExit();
                 witness.ends(task.getId());
                 waiter.run();
             }
         }
     }
 
+    private static final long WATCHDOG_MILLIS = 1000;
     private static final Path MEMORY = Path.of("/dev/shm");
 
     private final SimulatedCluster world;
+    private final SimulatedHost host;
     private final Random random;
     private final SimulatedRunner.ContainerObserver witness;
     private final Map<String, Container> containers = new LinkedHashMap<>();
@@ -96,8 +121,10 @@ final class SimulatedEngine {
     @Nullable
     ClusterNetworkConfig networking;
 
-    SimulatedEngine(SimulatedCluster world, Random random, SimulatedRunner.ContainerObserver witness) {
+    SimulatedEngine(
+            SimulatedCluster world, SimulatedHost host, Random random, SimulatedRunner.ContainerObserver witness) {
         this.world = world;
+        this.host = host;
         this.random = random;
         this.witness = witness;
     }

@@ -8,6 +8,7 @@ import io.skep.agent.transport.KnownManagers;
 import io.skep.agent.transport.LocalManager;
 import io.skep.agent.transport.ManagerTransport;
 import io.skep.certs.swarm.NodeIdentity;
+import io.skep.common.SharedVolumeTerms;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ControlPlane;
 import io.skep.manager.ManagerSettings.Start;
@@ -22,6 +23,7 @@ import io.skep.simulation.environment.SimulatedHost;
 import io.skep.simulation.environment.SimulatedIds;
 import io.skep.simulation.environment.SimulatedProcess;
 import io.skep.simulation.environment.SimulatedServer;
+import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.invariants.CheckedStateMachine;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.store.FeatureLevel;
@@ -38,6 +40,7 @@ import io.skep.wire.Resources;
 import io.skep.wire.SessionMessage;
 import io.skep.wire.Task;
 import io.skep.wire.WeightedPeer;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -220,11 +223,11 @@ final class SimulatedNode {
             process = new SimulatedProcess(world.time(), host, world.verdict()::unexpected);
             ContainerEvents witness = new ContainerEvents(self);
             if (engine == null && world.mix().taskManagers) {
-                engine = new SimulatedEngine(world, random, witness);
+                engine = new SimulatedEngine(world, host, random, witness);
             }
             runner = engine == null
                     ? new SimulatedRunner(process, random, witness, world.verdict(), world::faultsEnded)
-                    : new CheckedTaskManager(world, engine, process, random, witness, this::gossipWith);
+                    : new CheckedTaskManager(world, engine, process, random, witness, this::gossipWith, this::openAny);
             serial = SimulatedExecutor.serial(process);
             core = new AgentCore(
                     known,
@@ -245,6 +248,15 @@ final class SimulatedNode {
                     SimulatedNode.this::identity,
                     world.plan().serialised(),
                     SimulatedConnection.Keepalive.PROBES));
+        }
+
+        private ManagerTransport.Connection openAny() throws IOException {
+            Peer own = new LocalManagerView().peer();
+            Peer chosen = own == null ? known.pick() : own;
+            if (chosen == null) {
+                throw new IOException("no manager is known");
+            }
+            return open(chosen.getAddr());
         }
 
         void start() {
@@ -424,8 +436,18 @@ final class SimulatedNode {
                                 .setType("Network")
                                 .setName("overlay"))
                         .addPlugins(
-                                PluginDescription.newBuilder().setType("Volume").setName("local")))
+                                PluginDescription.newBuilder().setType("Volume").setName("local"))
+                        .addAllPlugins(fileSystem()))
                 .build();
+    }
+
+    private List<PluginDescription> fileSystem() {
+        return world.hasFileSystem(host)
+                ? List.of(PluginDescription.newBuilder()
+                        .setType(SharedVolumeTerms.ROOT_PLUGIN_TYPE)
+                        .setName(SimulatedVolumes.FILE_SYSTEM_ID)
+                        .build())
+                : List.of();
     }
 
     /** Begins the cluster as its first manager. */

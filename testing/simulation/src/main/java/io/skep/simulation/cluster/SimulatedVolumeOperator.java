@@ -158,7 +158,9 @@ final class SimulatedVolumeOperator implements VolumeOperator {
 
         /** Half of the backups stop the tasks, as all restores do. */
         void startJob() {
-            if (operation.getJob().getJob().getRestore() || random.nextBoolean()) {
+            if (SimulatedVolumes.isShared(operation.getVolumes(0).getName()) && !world.hasFileSystem(process.host())) {
+                fail("this node has no cluster file system", false);
+            } else if (operation.getJob().getJob().getRestore() || random.nextBoolean()) {
                 report(State.READY);
                 later(this::finishJob);
             } else {
@@ -177,6 +179,8 @@ final class SimulatedVolumeOperator implements VolumeOperator {
             } else {
                 String name = operation.getVolumes(0).getName();
                 volumes.install(operation.getNodeId(), name, Long.parseLong(job.getSnapshot(), 16));
+                // A write of its own tells the restored data from the data that the snapshot was taken of.
+                volumes.restores.put(job.getId(), volumes.write(volumes.open(operation.getNodeId(), name)));
                 world.invariants().onRestore(operation.getNodeId(), name);
                 later(() -> report(State.SUCCEEDED));
             }

@@ -4,11 +4,21 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The local volumes of all nodes. A copy's data is represented by the number of the last write that it contains. */
+/**
+ * The local volumes of all nodes, and the shared ones. A copy's data is represented by the number of the last write
+ * that it contains.
+ */
 public final class SimulatedVolumes {
+    /** Starts the names of shared volumes, whose only copy all nodes see. */
+    public static final String SHARED_PREFIX = "shared";
+
+    public static final String FILE_SYSTEM_ID = "pool";
+
     /** One volume on one node. */
     public static final class Copy {
         /** 0 if the volume is empty. */
@@ -30,13 +40,39 @@ public final class SimulatedVolumes {
     /** The data that the source of each attempt of a move has sent, by volume name. */
     public final Map<String, Map<String, Long>> transfers = new HashMap<>();
 
+    /** The data that each restore has put in place, by job ID. */
+    public final Map<String, Long> restores = new HashMap<>();
+
+    /** The IDs of the tasks that have not confirmed that they no longer write, by shared volume. */
+    private final Map<String, Set<String>> writerMarks = new HashMap<>();
+
+    public static boolean isShared(String name) {
+        return name.startsWith(SHARED_PREFIX);
+    }
+
+    private static String location(String nodeId, String name) {
+        return isShared(name) ? FILE_SYSTEM_ID : nodeId;
+    }
+
+    /** Marks a task as a writer of a shared volume, and returns the other tasks that are. */
+    public List<String> markWriter(String name, String taskId) {
+        Set<String> marks = writerMarks.computeIfAbsent(name, _ -> new TreeSet<>());
+        marks.add(taskId);
+        return marks.stream().filter(other -> !other.equals(taskId)).toList();
+    }
+
+    public void unmarkWriter(List<String> names, String taskId) {
+        names.forEach(name -> writerMarks.getOrDefault(name, new TreeSet<>()).remove(taskId));
+    }
+
     public @Nullable Copy find(String nodeId, String name) {
-        return copies.getOrDefault(name, Map.of()).get(nodeId);
+        return copies.getOrDefault(name, Map.of()).get(location(nodeId, name));
     }
 
     /** Returns a node's copy, which is created empty if it has none. */
     public Copy open(String nodeId, String name) {
-        return copies.computeIfAbsent(name, _ -> new TreeMap<>()).computeIfAbsent(nodeId, _ -> new Copy());
+        return copies.computeIfAbsent(name, _ -> new TreeMap<>())
+                .computeIfAbsent(location(nodeId, name), _ -> new Copy());
     }
 
     /** Replaces a node's copy with an unmarked one that has other data. */
@@ -46,12 +82,11 @@ public final class SimulatedVolumes {
     }
 
     public void delete(String nodeId, String name) {
-        copies.computeIfAbsent(name, _ -> new TreeMap<>()).remove(nodeId);
+        copies.computeIfAbsent(name, _ -> new TreeMap<>()).remove(location(nodeId, name));
     }
 
-    /** Writes to a node's copy, and returns the write's number. */
-    public long write(String nodeId, String name) {
-        Copy copy = open(nodeId, name);
+    /** Writes to a copy, and returns the write's number. */
+    public long write(Copy copy) {
         predecessors.add(copy.lastWrite);
         copy.lastWrite = predecessors.size() - 1L;
         return copy.lastWrite;

@@ -1,5 +1,6 @@
 package io.skep.simulation.invariants;
 
+import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.store.ClusterState;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
@@ -18,6 +19,13 @@ public final class VolumePredicates {
     public static List<String> mounted(Task task) {
         return task.getSpec().getContainer().getMountsList().stream()
                 .map(mount -> name(task, mount))
+                .toList();
+    }
+
+    /** Returns the names of the shared volumes that a task writes to. */
+    public static List<String> writtenShared(Task task) {
+        return mounted(task).stream()
+                .filter(name -> SimulatedVolumes.isShared(name) && writes(task, name))
                 .toList();
     }
 
@@ -48,9 +56,26 @@ public final class VolumePredicates {
         return records(state, task).stream()
                 .allMatch(volume -> isPinned(state, volume.getName())
                         && !volume.hasHold()
-                        && (volume.getNodeId().isEmpty() || volume.getNodeId().equals(nodeId))
-                        && volume.getStaleCopiesList().stream()
-                                .noneMatch(copy -> copy.getNodeId().equals(nodeId)));
+                        && (SimulatedVolumes.isShared(volume.getName())
+                                ? allowsShared(state, nodeId, task, volume.getName())
+                                : allowsPinned(volume, nodeId)));
+    }
+
+    private static boolean allowsPinned(VolumeRecord volume, String nodeId) {
+        return (volume.getNodeId().isEmpty() || volume.getNodeId().equals(nodeId))
+                && volume.getStaleCopiesList().stream()
+                        .noneMatch(copy -> copy.getNodeId().equals(nodeId));
+    }
+
+    private static boolean allowsShared(ClusterState state, String nodeId, Task task, String name) {
+        Node node = Objects.requireNonNull(state.nodes().get(nodeId));
+        return node.getDescription().getEngine().getPluginsList().stream()
+                        .anyMatch(plugin -> plugin.getName().equals(SimulatedVolumes.FILE_SYSTEM_ID))
+                && (!writes(task, name)
+                        || state.tasksOfVolume(name).stream()
+                                .noneMatch(other -> !other.getId().equals(task.getId())
+                                        && TaskPredicates.isLive(other)
+                                        && writes(other, name)));
     }
 
     /** Returns whether a task may stay on a drained node, because its volumes are to be moved from there. */
@@ -67,6 +92,9 @@ public final class VolumePredicates {
     static boolean evict(CommittedChange change, Task task) {
         return records(change.after(), task).stream().anyMatch(volume -> {
             VolumeRecord before = change.before().volumes().get(volume.getName());
+            if (SimulatedVolumes.isShared(volume.getName()) && !writes(task, volume.getName())) {
+                return volume.hasHold();
+            }
             return task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE
                     && (volume.hasHold()
                             || !volume.getNodeId().equals(task.getNodeId())
@@ -75,7 +103,7 @@ public final class VolumePredicates {
         });
     }
 
-    /** Returns whether a task writes to a pinned volume, so that its replacement cannot start beside it. */
+    /** Returns whether a task writes to a pinned or shared volume, so that its replacement cannot start beside it. */
     static boolean stopsFirst(ClusterState state, Task task) {
         return records(state, task).stream().anyMatch(volume -> writes(task, volume.getName()));
     }

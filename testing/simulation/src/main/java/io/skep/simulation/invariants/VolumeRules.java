@@ -14,14 +14,16 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
- * Checks on the containers that a pinned volume has one writer, and that every task starts on its latest data.
+ * Checks on the containers that a pinned or shared volume has one writer, and that every task starts on its latest
+ * data.
  *
  * <p>A container writes to its volumes when it starts and just before it exits, and each write counts as acknowledged.
  * Only an operator's command excuses a task from seeing one: the tasks that it stops are given up, and so are their
- * writes, whenever they make them.
+ * writes, whenever they make them. Nothing excuses a second writer of a shared volume's directory.
  */
 final class VolumeRules {
     private static final String WRITERS = "single writer";
@@ -43,6 +45,9 @@ final class VolumeRules {
     private final Map<String, History> histories = new HashMap<>();
     private final Map<String, Long> adoptedGenerations = new HashMap<>();
     private final Map<String, Task> running = new LinkedHashMap<>();
+
+    /** The copies that each running task has mounted. It keeps one that a restore replaces. */
+    private final Map<String, Map<String, SimulatedVolumes.Copy>> mounts = new HashMap<>();
 
     /** All tasks with volumes that were ever assigned; a node may start one that the state no longer has. */
     private final Map<String, Task> assigned = new HashMap<>();
@@ -78,6 +83,11 @@ final class VolumeRules {
                     && volume.getJob().getPhase() == VolumeJob.Phase.SUCCEEDED
                     && (before == null || !before.getJob().equals(volume.getJob()))) {
                 giveUp(state, name);
+                History history = histories.get(name);
+                if (history != null) {
+                    history.acknowledged =
+                            volumes.restores.getOrDefault(volume.getJob().getId(), 0L);
+                }
             }
         });
         for (Command command : commands) {
@@ -106,22 +116,26 @@ final class VolumeRules {
     void onRestore(ClusterState state, String nodeId, String name) {
         VolumeRecord volume = state.volumes().get(name);
         History history = histories.get(name);
-        if (volume != null && history != null && volume.getNodeId().equals(nodeId)) {
+        if (volume != null
+                && history != null
+                && (SimulatedVolumes.isShared(name) || volume.getNodeId().equals(nodeId))) {
             history.acknowledged = 0;
         }
     }
 
     void onContainerStart(Task task) {
         for (String name : VolumePredicates.mounted(task)) {
-            long found = volumes.open(task.getNodeId(), name).lastWrite;
+            SimulatedVolumes.Copy copy = volumes.open(task.getNodeId(), name);
+            mounts.computeIfAbsent(task.getId(), _ -> new HashMap<>()).put(name, copy);
+            long found = copy.lastWrite;
             History history = histories.get(name);
-            if (history == null || history.givenUp.contains(task.getId())) {
+            if (history == null) {
                 continue;
             }
             if (VolumePredicates.writes(task, name)) {
                 running.values().forEach(other -> checkWriters(name, history, task, other));
             }
-            if (!volumes.contains(found, history.acknowledged)) {
+            if (!history.givenUp.contains(task.getId()) && !volumes.contains(found, history.acknowledged)) {
                 throw verdict.violation(
                         DATA,
                         Invariants.describe(task) + " starts on a copy of volume " + name + " that ends with write "
@@ -133,13 +147,7 @@ final class VolumeRules {
     }
 
     private void checkWriters(String name, History history, Task task, Task other) {
-        boolean conflict = other.getNodeId().equals(task.getNodeId())
-                ? other.getServiceId().equals(task.getServiceId())
-                        && other.getSlot() == task.getSlot()
-                        && !history.earlier.contains(other.getId())
-                        && !history.earlier.contains(task.getId())
-                : !history.givenUp.contains(other.getId());
-        if (conflict && VolumePredicates.writes(other, name)) {
+        if (VolumePredicates.writes(other, name) && conflict(name, history, task, other)) {
             throw verdict.violation(
                     WRITERS,
                     Invariants.describe(task) + " starts while " + Invariants.describe(other) + " writes to volume "
@@ -147,19 +155,42 @@ final class VolumeRules {
         }
     }
 
+    private boolean conflict(String name, History history, Task task, Task other) {
+        if (SimulatedVolumes.isShared(name)) {
+            return mounted(task, name).equals(mounted(other, name));
+        } else if (history.givenUp.contains(task.getId())) {
+            return false;
+        }
+        return other.getNodeId().equals(task.getNodeId())
+                ? other.getServiceId().equals(task.getServiceId())
+                        && other.getSlot() == task.getSlot()
+                        && !history.earlier.contains(other.getId())
+                        && !history.earlier.contains(task.getId())
+                : !history.givenUp.contains(other.getId());
+    }
+
+    private SimulatedVolumes.Copy mounted(Task task, String name) {
+        return Objects.requireNonNull(
+                mounts.getOrDefault(task.getId(), Map.of()).get(name));
+    }
+
     void onContainerExit(String taskId) {
         Task task = running.remove(taskId);
         if (task != null) {
             write(task);
+            mounts.remove(taskId);
         }
     }
 
     private void write(Task task) {
         for (String name : VolumePredicates.mounted(task)) {
             if (VolumePredicates.writes(task, name)) {
-                long write = volumes.write(task.getNodeId(), name);
+                long write = volumes.write(mounted(task, name));
                 History history = histories.get(name);
-                if (history != null && !history.givenUp.contains(task.getId())) {
+                boolean replaced = !mounted(task, name).equals(volumes.find(task.getNodeId(), name));
+                if (history != null
+                        && !history.givenUp.contains(task.getId())
+                        && !(replaced && !TaskPredicates.isLive(assigned.get(task.getId())))) {
                     history.acknowledged = write;
                 }
             }

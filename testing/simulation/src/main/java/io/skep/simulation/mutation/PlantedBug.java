@@ -66,11 +66,23 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "if (isOutgoingWriter(volume, other, nodeId)) {",
                     "if (nodeId.isEmpty()) {"),
             new PlantedBug(
-                    "a move makes its final copy while the task still runs",
+                    "a completed move leaves the volume without an owner",
                     "current data",
-                    "control/VolumeMover",
-                    "&& haveStopped(cluster, state)",
-                    ""),
+                    "control/Move",
+                    "VolumeRecords.withOwner(state, released(volume), target, now)",
+                    "VolumeRecords.released(state, released(volume), now)"),
+            new PlantedBug(
+                    "a writer of a shared volume starts before the previous lease has expired",
+                    "single writer",
+                    "common/SharedVolumeTerms",
+                    "LEASE.plusSeconds(5)",
+                    "Duration.ofSeconds(1)"),
+            new PlantedBug(
+                    "a restore on another node leaves the volume with its owner",
+                    "current data",
+                    "control/VolumeJobs",
+                    "ended(VolumeRecords.withOwner(state, volume, node, now),",
+                    "ended(volume,"),
             new PlantedBug(
                     "reserved memory is not counted",
                     "placement",
@@ -279,9 +291,12 @@ record PlantedBug(String name, String rule, String source, String right, String 
 
     private Path file(Path home) throws IOException {
         String[] parts = source.split("/", 2);
-        Path sources = home.resolve(parts[0].equals("gossip") ? "runtime" : "cluster")
-                .resolve(parts[0])
-                .resolve("src/main/java");
+        String group = switch (parts[0]) {
+            case "common" -> "base";
+            case "gossip" -> "runtime";
+            default -> "cluster";
+        };
+        Path sources = home.resolve(group).resolve(parts[0]).resolve("src/main/java");
         try (Stream<Path> files = Files.walk(sources)) {
             return files.filter(file -> file.endsWith(parts[1] + ".java"))
                     .findFirst()

@@ -73,7 +73,9 @@ public record Action(long atNanos, Kind kind, long seed) {
         MOVE_VOLUME(0),
         CONFIGURE_BACKUPS(0),
         BACK_UP_VOLUME(0),
-        RESTORE_VOLUME(0);
+        RESTORE_VOLUME(0),
+        /** Isolates a node that writes to a shared volume, or kills its daemon. Only runs with this kind have them. */
+        LOSE_WRITER(0, true);
 
         private final int weight;
         private final boolean fault;

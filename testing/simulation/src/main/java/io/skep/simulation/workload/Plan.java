@@ -36,6 +36,8 @@ public record Plan(
     private static final int CALLERS_AT = 2;
     private static final int VOLUMES_ONE_IN = 4;
     private static final int VOLUMES_AT = 1;
+    private static final int SHARED_VOLUMES_ONE_IN = 8;
+    private static final int SHARED_VOLUMES_AT = 3;
     private static final int ROTATION_ONE_IN = 5;
     private static final long JOB_RUNNING_NANOS = 500_000_000;
     private static final long OPENING_STEP_NANOS = 50_000_000;
@@ -81,6 +83,11 @@ public record Plan(
         if (Math.floorMod(seed, VOLUMES_ONE_IN) == VOLUMES_AT) {
             addVolumes(deeds, seed, length);
         }
+        // Only a task manager fences its writers.
+        if (Math.floorMod(seed, SHARED_VOLUMES_ONE_IN) == SHARED_VOLUMES_AT && mix.taskManagers) {
+            addVolumes(deeds, seed, length);
+            addSharedVolumes(deeds, seed, length);
+        }
         addSupplementaryFaults(deeds, mix, seed, length);
         deeds.sort((a, b) -> Long.compare(a.atNanos(), b.atNanos()));
         return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, true, deeds);
@@ -111,6 +118,21 @@ public record Plan(
     /** Returns whether services have named volumes in this run. */
     public boolean hasVolumes() {
         return actions.stream().anyMatch(action -> action.kind() == Action.Kind.PIN_VOLUMES);
+    }
+
+    /** Adds services with shared volumes early in the run, and faults for their writers. */
+    private static void addSharedVolumes(List<Action> actions, long seed, long length) {
+        Random random = new Random(seed * 0x9E3779B97F4A7C15L + 5);
+        for (int i = 0; i < 4; i++) {
+            actions.add(
+                    new Action(BEGIN_NANOS + i * OPENING_STEP_NANOS, Action.Kind.CREATE_SERVICE, random.nextLong()));
+            actions.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.LOSE_WRITER, random.nextLong()));
+        }
+    }
+
+    /** Returns whether some of the volumes are shared ones. */
+    public boolean hasSharedVolumes() {
+        return actions.stream().anyMatch(action -> action.kind() == Action.Kind.LOSE_WRITER);
     }
 
     private static void addSupplementaryFaults(List<Action> deeds, WorkloadMix mix, long seed, long length) {

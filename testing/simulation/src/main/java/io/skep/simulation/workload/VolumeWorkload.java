@@ -1,5 +1,6 @@
 package io.skep.simulation.workload;
 
+import io.skep.common.SharedVolumeTerms;
 import io.skep.control.volume.NamedMount;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.store.ClusterState;
@@ -43,12 +44,18 @@ public final class VolumeWorkload {
     private VolumeWorkload() {}
 
     /** Gives most new services volumes, and attaches the survey that the API would. */
-    public static void vary(Command.Builder command, ClusterState state, SimulatedVolumes volumes, Random random) {
+    public static void vary(
+            Command.Builder command, ClusterState state, SimulatedVolumes volumes, boolean mayShare, Random random) {
         if (command.hasCreateService() && random.nextInt(4) > 0) {
             ServiceSpec.Builder spec = command.getCreateServiceBuilder().getSpecBuilder();
             for (int i = random.nextInt(5) == 0 ? 2 : 1; i > 0; i--) {
-                addMount(spec, "/data" + i, random);
+                addMount(spec, "/data" + i, mayShare && random.nextInt(3) > 0, random);
             }
+        }
+        if (mayShare && command.getCreateService().hasSpec()) {
+            keepOneWriter(command.getCreateServiceBuilder().getSpecBuilder());
+        } else if (mayShare && command.getUpdateService().hasSpec()) {
+            keepOneWriter(command.getUpdateServiceBuilder().getSpecBuilder());
         }
         if (command.hasCreateService()
                 || command.hasUpdateService()
@@ -57,20 +64,43 @@ public final class VolumeWorkload {
         }
     }
 
-    private static void addMount(ServiceSpec.Builder spec, String target, Random random) {
+    private static void addMount(ServiceSpec.Builder spec, String target, boolean shared, Random random) {
         boolean perSlot = spec.hasReplicated() && random.nextInt(3) == 0;
         Mount.Builder mount = Mount.newBuilder()
                 .setType(Mount.Type.VOLUME)
-                .setSource("v" + random.nextInt(NAMES) + (perSlot ? "-{{.Task.Slot}}" : ""))
+                .setSource((shared ? SimulatedVolumes.SHARED_PREFIX : "v")
+                        + random.nextInt(NAMES)
+                        + (perSlot ? "-{{.Task.Slot}}" : ""))
                 .setTarget(target)
                 .setReadonly(random.nextInt(8) == 0);
-        if (random.nextInt(4) == 0) {
+        if (shared) {
+            mount.getVolumeOptionsBuilder().putLabels(NamedMount.LABEL, SharedVolumeTerms.SHARED);
+        } else if (random.nextInt(4) == 0) {
             mount.getVolumeOptionsBuilder().putLabels(NamedMount.LABEL, NamedMount.PINNED);
         }
         if (spec.hasReplicated() && !perSlot && random.nextInt(4) > 0) {
             spec.getReplicatedBuilder().setReplicas(1);
         }
         spec.getTaskBuilder().getContainerBuilder().addMounts(mount);
+    }
+
+    /** A spec with several writers of a shared volume would be rejected. */
+    private static void keepOneWriter(ServiceSpec.Builder spec) {
+        List<Mount> mounts = List.copyOf(spec.getTask().getContainer().getMountsList());
+        for (int i = 0; i < mounts.size(); i++) {
+            Mount mount = mounts.get(i);
+            if (!SimulatedVolumes.isShared(mount.getSource())
+                    || mount.getReadonly()
+                    || mount.getSource().contains("{{")) {
+                continue;
+            }
+            if (spec.hasReplicated()) {
+                spec.getReplicatedBuilder()
+                        .setReplicas(Math.min(1, spec.getReplicated().getReplicas()));
+            } else {
+                spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(i).setReadonly(true);
+            }
+        }
     }
 
     private static VolumeSurvey.Builder survey(ClusterState state, SimulatedVolumes volumes) {

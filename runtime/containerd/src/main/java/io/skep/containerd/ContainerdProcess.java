@@ -145,6 +145,9 @@ public final class ContainerdProcess implements AutoCloseable {
                 .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
         // It would tell the service manager that it is ready, which is for this process to say.
         builder.environment().remove("NOTIFY_SOCKET");
+        // The shims write a temporary file there for each exec and health check. Their default, /tmp, is often on the
+        // disk.
+        builder.environment().put("XDG_RUNTIME_DIR", directory.toAbsolutePath().toString());
         Process process = builder.start();
         write("containerd.pid", Long.toString(process.pid()));
         return process.toHandle();

@@ -52,6 +52,9 @@ final class RunLauncher {
     /** Environment variables for later runs that are not part of the record. */
     private volatile @Nullable SecretVariables secrets;
 
+    /** The mounts of the container's snapshot, which never change. Saves a call to containerd in each exec. */
+    private volatile @Nullable List<Mount> knownRootfs;
+
     RunLauncher(ContainerContext context, ContainerdTasks tasks, boolean buildStep) {
         this.context = context;
         this.tasks = tasks;
@@ -150,7 +153,7 @@ final class RunLauncher {
         ContainerUser user = user(
                 record,
                 requested.getUser().isEmpty() ? record.getConfig().getUser() : requested.getUser(),
-                context.layers().mounts(record.getId()));
+                rootfs(record));
         // The process joins the container as it is, so it must start even if a device was unplugged since.
         RuntimeEnvironment environment = new RuntimeEnvironment(
                 record.getId(),
@@ -169,7 +172,7 @@ final class RunLauncher {
         return OciSpecification.process(config.build(), record.getHostConfig(), environment, requested.getPrivileged());
     }
 
-    /** As in Docker, an exec process gets the groups of CDI devices, but not their variables. */
+    /** An exec process needs the groups of CDI devices to open them. As in Docker, it does not get their variables. */
     private CdiEdits cdiGroups(ContainerRecord record) {
         try {
             CdiEdits all =
@@ -179,6 +182,15 @@ final class RunLauncher {
             LOG.debug("container {}: exec without the groups of its CDI devices: {}", record.getName(), e.text());
             return CdiEdits.NONE;
         }
+    }
+
+    private List<Mount> rootfs(ContainerRecord record) {
+        List<Mount> rootfs = knownRootfs;
+        if (rootfs == null) {
+            rootfs = context.layers().mounts(record.getId());
+            knownRootfs = rootfs;
+        }
+        return rootfs;
     }
 
     private static ContainerUser user(ContainerRecord record, String name, List<Mount> rootfs) {

@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchService;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -103,6 +105,20 @@ final class ExecsTest {
         int code = exec.exit().get(60, TimeUnit.SECONDS);
         heard.ended.get(60, TimeUnit.SECONDS);
         return code;
+    }
+
+    /** Health checks would otherwise keep an SD card busy with the file system's journal. */
+    @Test
+    void theShimsTemporaryFileIsInTheExecRoot() throws Exception {
+        Path directory = engine.fixture.directory.resolve("run/containerd");
+        try (WatchService created = directory.getFileSystem().newWatchService()) {
+            directory.register(created, StandardWatchEventKinds.ENTRY_CREATE);
+
+            out(command("true"));
+
+            assertThat(created.take().pollEvents())
+                    .anyMatch(event -> event.context().toString().startsWith("runc-process"));
+        }
     }
 
     private String out(ExecConfig.Builder config) throws Exception {

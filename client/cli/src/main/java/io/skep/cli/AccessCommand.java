@@ -147,9 +147,10 @@ final class AccessCommand implements Runnable {
         @Option(
                 names = "--allow",
                 paramLabel = "PERMISSION",
-                description = "Additional permission (repeatable): environment, or KIND:NAME, where KIND is capability,"
-                        + " config, device, image, log-driver, mount, name, network, port, secret, share, sysctl,"
-                        + " ulimit, volume or volume-driver")
+                description = "Additional permission (repeatable): environment, privileged, or KIND:NAME, where KIND"
+                        + " is capability, config, device, gpus, group-add, host-device, image, ipc, log-driver, mount,"
+                        + " name, network, pid, port, secret, security-opt, share, shm-size, sysctl, ulimit, volume or"
+                        + " volume-driver")
         private List<String> allowed = new ArrayList<>();
 
         private Grant(CommandContext terminal) {

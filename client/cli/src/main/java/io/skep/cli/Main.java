@@ -47,6 +47,7 @@ public final class Main implements Runnable {
                 .addSubcommand(ClusterCommand.commandLine(raw))
                 .addSubcommand(new CompletionCommand(terminal))
                 .addSubcommand(ConfigCommand.commandLine(terminal))
+                .addSubcommand(new DevicesCommand(terminal))
                 .addSubcommand(new DoctorCommand(terminal))
                 .addSubcommand(JobCommand.commandLine(terminal))
                 .addSubcommand(NetCommand.commandLine(terminal))
